@@ -4,6 +4,7 @@
 
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
+#include "kernel/data/moment_types.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/key_rules.h"
@@ -30,16 +31,15 @@ class MomentOnStack {
   Slot words_[4] = {header_of(ObjectKind::fixed, 0, 3)};
 };
 
-std::array<std::uint64_t, 3> hashes_of_text_as(std::string_view text, const Type* type) {
-  if (type->kind == TypeKind::boolean) {
-    const auto truth = data::read_bool(text);
-    return {truth ? hash_scalar(*truth) : 0};
-  }
-  const auto hash_in = [&](data::DayOrder order) {
+OtherHashes hashes_of_spelt_values(std::string_view text) {
+  if (const auto truth = data::read_bool(text)) return {hash_scalar(*truth)};
+  const auto hash_as = [&](bool is_time, data::DayOrder order) {
+    const Type* const type = data::moment_type(is_time);
     const auto moment = data::read_moment(type, text, order);
     return moment ? hash_value(type, MomentOnStack(*moment).slot()) : 0;
   };
-  return {hash_in(data::DayOrder::day_first), hash_in(data::DayOrder::month_first)};
+  using enum data::DayOrder;
+  return {hash_as(false, day_first), hash_as(false, month_first), hash_as(true, day_first), hash_as(true, month_first)};
 }
 
 std::string shown(Held x) {
@@ -125,25 +125,18 @@ bool equals_text(Unboxed other, Unboxed text) {
 }
 
 MapEntry* find_in_other_form(Slot map, Slot boxed_key) {
-  // The keys of a column are of one type, but for those that are missing.
-  constexpr std::size_t looked_at = 3;
-  const auto entries = entries_of(map);
-  for (const MapEntry& entry : entries.first(std::min(entries.size(), looked_at))) {
-    if (!entry.hash || is_missing_number(entry.key)) continue;
-    for (const std::uint64_t hash : hashes_in_other_form(entry.key, boxed_key))
-      if (MapEntry* const found = hash ? map_find_hashed(map, types::basic(TypeKind::any), hash, boxed_key) : nullptr)
-        return found;
-    break;
-  }
+  const bool has_text_forms = (object(map)->header & flag_text_form_keys) != 0;
+  if (!has_text_forms && held(boxed_key).type->kind == TypeKind::string) return nullptr;
+  for (const std::uint64_t hash : hashes_in_other_form(boxed_key))
+    if (MapEntry* const found = hash ? map_find_hashed(map, types::basic(TypeKind::any), hash, boxed_key) : nullptr)
+      return found;
   return nullptr;
 }
 
-std::array<std::uint64_t, 3> hashes_in_other_form(Slot sample, Slot boxed_key) {
-  if (as<Box>(sample)->type_id == as<Box>(boxed_key)->type_id) return {};
+OtherHashes hashes_in_other_form(Slot boxed_key) {
   const Held key = held(boxed_key);
-  const Type* const other = held(sample).type;
-  if (key.type->kind == TypeKind::string && has_text_form(other)) return hashes_of_text_as(text_of(key.value), other);
-  if (other->kind != TypeKind::string || !has_text_form(key.type)) return {};
+  if (key.type->kind == TypeKind::string) return hashes_of_spelt_values(text_of(key.value));
+  if (!has_text_form(key.type)) return {};
   CellText room;
   const std::uint64_t as_spelt = hash_text(text_of_cell(boxed_key, room));
   if (key.type->kind != TypeKind::boolean) return {as_spelt};

@@ -29,8 +29,11 @@ bool equals_text(Unboxed other, Unboxed text);
 // A date or Bool does not hash as its text does. After a key was not found in a map with keys of type Any, this looks
 // for it in its other form.
 MapEntry* find_in_other_form(Slot map, Slot boxed_key);
-// Returns the hashes under which to look for it among keys like `sample`, which is not missing. Unused ones are 0.
-std::array<std::uint64_t, 3> hashes_in_other_form(Slot sample, Slot boxed_key);
+// Returns the hashes under which to look for it. Unused ones are 0.
+using OtherHashes = std::array<std::uint64_t, 4>;
+OtherHashes hashes_in_other_form(Slot boxed_key);
+// A map has this flag once a boxed date, time or Bool has been among its keys. No other map needs a string parsed.
+inline constexpr std::uint64_t flag_text_form_keys = flag_ascii;
 
 // Returns whether it is None, or a missing cell that `typed` would convert to None. If nothing else is known about the
 // column of such a cell, it counts as None, with a warning.

@@ -82,6 +82,8 @@ void append_entry(Heap& heap, Root& map, std::uint64_t hash, Root& key, Root& va
   auto* entries = reinterpret_cast<MapEntry*>(as<Raw>(m->entries)->words);
   entries[m->used] = {hash, m->header & flag_ref_keys ? key.get() : scalar_key,
                       m->header & flag_ref_values ? value.get() : scalar_value};
+  if (m->header & flag_ref_keys && key.get() && object(key.get())->kind() == ObjectKind::box && has_text_form(held(key.get()).type))
+    m->header |= flag_text_form_keys;
   if (m->index) enter(m, hash, m->used);
   ++m->used;
   ++m->live;

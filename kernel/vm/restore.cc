@@ -10,6 +10,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/cell_equality.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/map_ops.h"
@@ -404,6 +405,11 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
       raw->header = static_cast<std::uint64_t>(ObjectKind::raw) | std::uint64_t{o.slots.size()} << 32;
       for (std::size_t i = 0; i < o.slots.size(); ++i)
         raw->words[i] = slot(i, (i % 3 == 1 && o.refs) || (i % 3 == 2 && o.ref_values));
+      for (std::size_t i = 1; o.refs && i < o.slots.size(); i += 3) {
+        const ReadObject* const key = o.slots[i] ? &objects_[o.slots[i] - 1] : nullptr;
+        if (key && (key->kind == SerialKind::saved_part || (key->kind == SerialKind::box && has_text_form(types_[key->number]))))
+          map->header |= flag_text_form_keys;
+      }
       if (o.index) {
         auto* index = reinterpret_cast<Raw*>(memory + o.index);
         index->header = static_cast<std::uint64_t>(ObjectKind::raw) | std::uint64_t{map_index_words(map->live)} << 32;

@@ -188,6 +188,25 @@ class Dates(Cells):
                 self.gives(typed + 'count(r => r.x >= "2025-01-01")', 2)
                 self.gives(typed + 'count(r => r.x > "2025-02")', 1)
 
+    def test_a_key_meets_its_text_whichever_keys_came_first(self):
+        self.write("days.csv", "x\n13.1.2024\n14.1.2024\n")
+        self.write("text.csv", "x\nunknown\n14.1.2024\n")
+        for first in '"a", "b", "c"', "1, 2, 3", 'True, "b", 3':
+            code = f"""
+fn keys() -> List[Any]:
+  first: List[Any] = [{first}]
+  first + (files("days.csv") | csv | map(.x) | list)
+text = files("text.csv") | csv | map(.x) | list
+for all in [keys() + text, (keys() | take(3)) + text + (keys() | drop(3))]:
+  print(len(all | distinct), len(all | freq), len(all | countBy(x => x)))
+fn has(counts: Map[Any, Int], key: Any) -> Bool: key in counts
+counts = keys() | freq
+print(has(counts, text[1]), sys.gather([spawn has(counts, text[1])]))
+"""
+            with self.subTest(first):
+                self.assertEqual(self.assert_ok(self.code(code)).text,
+                                 "6 6 6\n6 6 6\nTrue [True]\n")
+
     def test_a_text_cell_is_a_date_where_one_is_required(self):
         self.table(["2025-01-30", "2025-03-01"])
         self.gives("map(.x.month)", ["1", "3"])

@@ -13,7 +13,7 @@
 namespace m31::dataflow {
 namespace {
 
-constexpr std::size_t entry_head_words = 2, key_slots_min = 16, sampled_keys = 3;
+constexpr std::size_t entry_head_words = 2, key_slots_min = 16;
 constexpr std::size_t recalled_ints_min = 4096, recalled_ints_per_key = 8;
 // A small table has room to spare, because a new key is then found missing at the first try.
 constexpr std::size_t sparse_keys_max = 16'384;
@@ -123,9 +123,9 @@ template <class MakeKey>
 
 template <class MakeKey>
 std::optional<std::size_t> KeyTable::find_in_other_form(MakeKey make_key) {
-  const Slot key = fields().sample ? make_key() : 0;
+  const Slot key = make_key();
   if (!key) return std::nullopt;
-  for (const std::uint64_t hash : vm::hashes_in_other_form(fields().sample, key))
+  for (const std::uint64_t hash : vm::hashes_in_other_form(key))
     if (const auto number = hash ? find(hash, {}, make_key) : std::nullopt) return number;
   return std::nullopt;
 }
@@ -159,8 +159,6 @@ void KeyTable::add(std::uint64_t hash, std::span<const Slot> words, MakeKey make
     vm::Root unpacked(heap_, fields().unpacked);
     vm::list_append(heap_, unpacked, key);
   }
-  if (key_type_->kind == types::TypeKind::any && !fields().sample && count() < sampled_keys)
-    if (const Slot key = make_key(); !vm::is_missing_cell(key)) vm::share(fields().sample = key);
   lengthen(heap_, fields().entries, offset + entry_head_words + std::max<std::size_t>(words.size(), 1));
   Slot* const entry = vm::items_of(fields().entries) + offset;
   entry[0] = hash;
@@ -196,7 +194,8 @@ inline std::size_t KeyTable::look_up(const Slot& key) {
     return *number;
   if (std::exchange(is_match_loose_, false)) note_facts(false, false, true);
   if (key_type_->kind == types::TypeKind::any) note_form(key);
-  if (const auto number = fields().needs_order ? find_in_other_form(make_key) : std::nullopt) return *number;
+  const bool mixes_forms = fields().has_strings && fields().has_text_forms;
+  if (const auto number = mixes_forms ? find_in_other_form(make_key) : std::nullopt) return *number;
   add(packed.hash(), packed.words(), make_key);
   return count() - 1;
 }
@@ -252,12 +251,14 @@ Slot KeyTable::find_words(Slot table, const PackedKey& key) {
   return entry && have_same_words(key_words_of(entry), key.words()) ? (entry[1] >> 32) + 1 : 0;
 }
 
-// The first keys and the first string leave notes in the table.
-inline bool KeyTable::needs_notes(const Fields& fields, bool is_any, bool is_text) {
-  return fields.needs_order || (is_any && (fields.count < sampled_keys || (is_text && !fields.has_strings)));
+// The first string and the first Bool leave notes in the table. So does the first date, but dates are not packed.
+inline bool KeyTable::needs_notes(const Fields& fields, bool is_any, const PackedKey& key) {
+  const PackedTag tag = tag_in_first_word(key.words().front());
+  return fields.needs_order || (is_any && ((tag == PackedTag::string && !fields.has_strings) ||
+                                           (tag == PackedTag::boolean && !fields.has_text_forms)));
 }
 
-Slot KeyTable::find_or_add_words(Slot table, const PackedKey& key, bool is_any, bool is_text) {
+Slot KeyTable::find_or_add_words(Slot table, const PackedKey& key, bool is_any) {
   Fields& fields = *vm::as<Fields>(table);
   if (const Slot* const entry = first_entry_with(fields, key.hash()))
     return have_same_words(key_words_of(entry), key.words()) ? (entry[1] >> 32) + 1 : 0;
@@ -265,7 +266,7 @@ Slot KeyTable::find_or_add_words(Slot table, const PackedKey& key, bool is_any, 
   const std::size_t offset = entries->count, size = entry_head_words + key.words().size();
   if (fields.shared() || entries->shared() || vm::object(fields.slots)->shared() || entries->room() < size ||
       offset > entry_words_max || slots_wanted_for(fields.count + 1) > vm::list_count(fields.slots) ||
-      needs_notes(fields, is_any, is_text))
+      needs_notes(fields, is_any, key))
     return 0;
   Slot* to = entries->slots() + offset;
   *to++ = key.hash();
@@ -276,10 +277,10 @@ Slot KeyTable::find_or_add_words(Slot table, const PackedKey& key, bool is_any, 
   return ++fields.count;
 }
 
-std::optional<std::size_t> KeyTable::number_of_words(const PackedKey& key, bool is_text) {
+std::optional<std::size_t> KeyTable::number_of_words(const PackedKey& key) {
   if (const Slot* const entry = first_entry_with(fields(), key.hash()))
     return have_same_words(key_words_of(entry), key.words()) ? std::optional(entry[1] >> 32) : std::nullopt;
-  if (needs_notes(fields(), key_type_->kind == types::TypeKind::any, is_text)) return std::nullopt;
+  if (needs_notes(fields(), key_type_->kind == types::TypeKind::any, key)) return std::nullopt;
   add(key.hash(), key.words(), [] { return Slot{0}; });
   return count() - 1;
 }
@@ -338,6 +339,8 @@ std::vector<Slot> KeyTable::numbers_of(KeyTable& part) {
   std::vector<Slot> numbers(part.count());
   for (std::size_t i = 1; i < numbers.size(); ++i) numbers[i] = part.entry_after(numbers[i - 1]);
   std::size_t next_new = count();
+  const bool mixes_forms =
+      (fields().has_strings || part.fields().has_strings) && (fields().has_text_forms || part.fields().has_text_forms);
   for (std::size_t i = 0; i < numbers.size(); ++i) {
     vm::note_cancellable_work(found_key_bytes);
     if (i + 2 * distance < numbers.size()) {
@@ -348,7 +351,7 @@ std::vector<Slot> KeyTable::numbers_of(KeyTable& part) {
     const CopiedWords key(key_words_of(part.entry_at(entry)));
     const auto make_key = [&] { return part.key_at(entry); };
     std::optional<std::size_t> number = find(part.entry_at(entry)[0], key.words(), make_key);
-    if (!number) number = find_in_other_form(make_key);
+    if (!number && mixes_forms) number = find_in_other_form(make_key);
     numbers[i] = number ? *number : next_new++;
   }
   return numbers;

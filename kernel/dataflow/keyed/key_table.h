@@ -34,9 +34,9 @@ class KeyTable {
   // These two are for a key that has not been made. The first returns its number plus one if the table has the same
   // words, and otherwise 0. The second adds it, unless only number_of can decide about it. It may collect.
   static Slot find_words(Slot table, const PackedKey& key);
-  std::optional<std::size_t> number_of_words(const PackedKey& key, bool is_text);
+  std::optional<std::size_t> number_of_words(const PackedKey& key);
   // This is find_words, but it also adds a new key if that needs neither memory nor notes in the table.
-  static Slot find_or_add_words(Slot table, const PackedKey& key, bool is_any, bool is_text);
+  static Slot find_or_add_words(Slot table, const PackedKey& key, bool is_any);
   // Does what find_words does for each key of the batch, whose result is the number, or -1.
   void find_batch(KeyBatch& batch) const;
   // Loads the places of the next `keys_ahead` keys of a list into the cache, all at once, if the table is large.
@@ -65,7 +65,7 @@ class KeyTable {
     Slot entries;   // Each has a hash, its number and size, and the key.
     Slot unpacked;  // These are the keys that could not be packed. Their entries have an index into this list.
     Slot by_int;    // This has the number plus one of small Ints that were looked up, or 0.
-    Slot sample;    // If the keys are Anys, this is one of the first that is not missing.
+    Slot sample;    // Nothing reads this, but the tables in stored checkpoints have it.
     std::uint64_t has_strings, has_text_forms;  // These are about Anys. A date or a Bool may equal a string.
     std::uint64_t needs_order;                  // Merging groups from several tables could change the result.
     std::uint64_t is_partial;                   // Earlier keys have been moved to partitions.
@@ -88,7 +88,7 @@ class KeyTable {
     return key.type->kind == types::TypeKind::int_ && vm::cell_format(box) <= data::plain_cell;
   }
   static const Slot* first_entry_with(const Fields& fields, std::uint64_t hash);
-  static bool needs_notes(const Fields& fields, bool is_any, bool is_text);
+  static bool needs_notes(const Fields& fields, bool is_any, const PackedKey& key);
   static Slot find_text(const Fields& fields, vm::ShortText text, Slot box);
   std::size_t look_up(const Slot& key);
   void make_room(std::size_t key_count);

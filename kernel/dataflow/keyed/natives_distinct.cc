@@ -122,7 +122,7 @@ vm::NativeStatus merge_distinct(vm::NativeCall& call) {
       all->expect(hashes);
     }
     const std::size_t next = all->next_entry();
-    if (!pack(entry) || !all->number_of_words(key, false)) {
+    if (!pack(entry) || !all->number_of_words(key)) {
       vm::Root pair(call.heap, vm::own(call.heap, part->key_at(entry)));
       vm::field_slot(pair.get(), 0) = group = vm::list_at(call.args[2], vm::field_slot(pair.get(), 0));
       all->number_of(vm::Heap::slot(&pair));

@@ -44,9 +44,8 @@ vm::FastPath fast_path_of_number(std::span<const types::Type* const> types) {
 // args: a table (var), the shape of a key from a typed loop, and its parts. Returns -1 if the key has to be made.
 vm::NativeStatus number_of_words(vm::NativeCall& call) {
   PackedKey key;
-  const bool is_text = call.args[1] == std::to_underlying(code::KeyPart::text);
   if (!key.pack_words(call.args[1], call.args + 2, false)) return done(call, SIZE_MAX);
-  return done(call, table_in(call, 0).number_of_words(key, is_text).value_or(SIZE_MAX));
+  return done(call, table_in(call, 0).number_of_words(key).value_or(SIZE_MAX));
 }
 
 template <bool has_one_part, bool is_any = false>
@@ -55,7 +54,7 @@ template <bool has_one_part, bool is_any = false>
   PackedKey key;
   if (!key.pack_words(shape, has_one_part ? &parts : std::bit_cast<const Slot*>(parts), false))
     return result = SIZE_MAX, 1;
-  const Slot known = KeyTable::find_or_add_words(table, key, is_any, shape == std::to_underlying(code::KeyPart::text));
+  const Slot known = KeyTable::find_or_add_words(table, key, is_any);
   if (known != 0) result = known - 1;
   return known != 0;
 }
