@@ -190,5 +190,51 @@ class Lines(shell.ShellTest):
                 self.assertEqual(flow, whole, (flags, items))
 
 
+class RadixOrder(shell.ShellTest):
+    """Texts are sorted by seven bytes at a time, and few keys without
+    counting their digits."""
+    SIZES = 17, 24, 300, 400, COUNT
+
+    def texts(self, count):
+        chance = seeds.generator(f"texts {count}")
+        starts = ["", "abcdef", "abcdefg", "abcdefgh", "/a/common/path",
+                  "x" * 100]
+        return [chance.choice(starts) + "".join(
+            chance.choices("\0aé", k=chance.randrange(5)))
+            for _ in range(count)]
+
+    def result(self, items, code):
+        self.write("items.json", json.dumps(items))
+        return json.loads(self.assert_ok(self.code(
+            f'items = json(host.read("items.json")); toJson({code})')).text)
+
+    def test_equal_texts_keep_their_order(self):
+        for texts in map(self.texts, self.SIZES):
+            self.assertEqual(
+                self.result(texts,
+                            "list(0..len(items)) | sortBy(i => items[i])"),
+                sorted(range(len(texts)), key=texts.__getitem__))
+
+    def test_floats_that_differ_in_all_bits(self):
+        chance = seeds.generator("floats")
+        for count in self.SIZES:
+            some = [chance.uniform(-1e9, 1e9) for _ in range(count // 2)]
+            pairs = [[chance.choice(some), chance.randrange(3)]
+                     for _ in range(count)]
+            self.assertEqual(
+                self.result(pairs, "list(0..len(items)) | "
+                            "sortBy(i => (items[i][0], items[i][1]))"),
+                sorted(range(count), key=pairs.__getitem__))
+
+    def test_counts_are_in_the_order_of_their_keys(self):
+        for texts in map(self.texts, self.SIZES):
+            keys = [(len(text) % 3, text) for text in texts]
+            expected = [[*key, keys.count(key)] for key in sorted(set(keys))]
+            for items in "list(items)", "spread(list(items))":
+                self.assertEqual(self.result(
+                    texts, f"{items} | countBy(x => (len(x) % 3, x)) | "
+                    "map((key, n) => (key[0], key[1], n))"), expected)
+
+
 if __name__ == "__main__":
     unittest.main()

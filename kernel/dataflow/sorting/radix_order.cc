@@ -41,39 +41,95 @@ std::uint64_t ordered_bits(double real) {
   return std::isnan(real) ? UINT64_MAX : bits & sign_bit ? ~bits : bits | sign_bit;
 }
 
+namespace {
+
+// Returns a word that sorts as seven bytes from `depth` on do. Its last byte is 8 if the text is longer than that.
+std::uint64_t chunk_of_text(std::string_view text, std::size_t depth) {
+  std::uint64_t bytes = 0;
+  text.copy(reinterpret_cast<char*>(&bytes), sizeof bytes - 1, depth);
+  return std::byteswap(bytes) | std::min(text.size() - depth, sizeof bytes);
+}
+
+struct NumberedText {
+  std::string_view text;
+  std::uint32_t number = 0;
+  bool equals_previous = false;
+};
+
+void sort_by_comparing(std::span<NumberedText> texts, auto less) {
+  std::ranges::sort(texts, [&](const NumberedText& a, const NumberedText& b) {
+    return cancellable_work(a.text.size() + 1), less(a.text, b.text);
+  });
+  for (std::size_t i = 1; i < texts.size(); ++i) texts[i].equals_previous = !less(texts[i - 1].text, texts[i].text);
+}
+
+// Sorts texts by their words, and calls `visit` with each run of several texts that have the same one.
+void sort_by_words(std::span<NumberedText> texts, auto word_of, auto visit) {
+  if (texts.empty()) return;
+  Words words(texts.size());
+  for (std::size_t i = 0; i < texts.size(); ++i, cancellable_work(sizeof(NumberedText)))
+    words[i] = word_of(texts[i].text);
+  const std::vector<std::uint32_t> order = radix_order_of_parts({{words}}, {});
+  const std::vector<NumberedText> before(texts.begin(), texts.end());
+  for (std::size_t i = 0; i < texts.size(); ++i, cancellable_work(sizeof(NumberedText))) texts[i] = before[order[i]];
+  for (std::size_t first = 0, end = 1; first < texts.size(); first = end++) {
+    while (end < texts.size() && words[order[end]] == words[order[first]]) ++end;
+    if (end - first > 1) visit(texts.subspan(first, end - first));
+  }
+}
+
+// Paths and names often begin alike, so each round only looks at the next bytes of the texts that are still equal.
+void sort_by_bytes(std::span<NumberedText> all) {
+  constexpr std::size_t compared_texts_max = 16, chunk_bytes = 7;
+  for (std::vector waiting{std::pair(all, std::size_t{0})}; !waiting.empty();) {
+    const auto [texts, depth] = waiting.back();
+    waiting.pop_back();
+    if (texts.size() <= compared_texts_max) {
+      sort_by_comparing(texts,
+                        [=](std::string_view a, std::string_view b) { return a.substr(depth) < b.substr(depth); });
+      continue;
+    }
+    const auto chunk_of = [=](std::string_view text) { return chunk_of_text(text, depth); };
+    sort_by_words(texts, chunk_of, [&](std::span<NumberedText> alike) {
+      if (alike[0].text.size() > depth + chunk_bytes) return void(waiting.emplace_back(alike, depth + chunk_bytes));
+      for (NumberedText& each : alike.subspan(1)) each.equals_previous = true;
+    });
+  }
+}
+
+void sort_by_values(std::span<NumberedText> numerals) {
+  const auto value_of = [](std::string_view text) { return ordered_bits(vm::NumberKey::of_numeral(text).below); };
+  sort_by_words(numerals, value_of, [](std::span<NumberedText> alike) {
+    sort_by_comparing(alike,
+                      [](std::string_view a, std::string_view b) { return a != b && vm::compare_numerals(a, b) < 0; });
+  });
+}
+
+}  // namespace
+
 void rank_texts(std::span<std::uint64_t> words, const std::function<RankedText(std::uint64_t)>& text_of,
                 bool are_numerals_last) {
-  struct Distinct {
-    std::uint64_t prefix;
-    std::string_view text;
-    std::uint32_t number;
-    bool is_numeral;
-  };
-  std::vector<Distinct> all;
-  std::vector<std::uint32_t> recent(1 << 16);  // by hash; one that is not found here stands in `all` twice
+  constexpr std::size_t recent_texts_max = 1 << 16;
+  // A text that is not found among the recent ones gets a second number.
+  std::vector<std::pair<RankedText, std::uint32_t>> recent(std::bit_ceil(std::min(words.size(), recent_texts_max)));
+  std::vector<NumberedText> numerals, others;
+  std::uint32_t count = 0;
   for (std::uint64_t& each : words) {
-    const auto [text, is_numeral] = text_of(each);
-    cancellable_work(text.size() + sizeof(Distinct));
-    std::uint32_t& known = recent[vm::hash_text(text) >> 48];
-    if (all.empty() || all[known].text != text || all[known].is_numeral != is_numeral) {
-      std::uint64_t prefix = 0;
-      text.copy(reinterpret_cast<char*>(&prefix), sizeof prefix);
-      prefix = is_numeral ? ordered_bits(vm::NumberKey::of_numeral(text).below) : std::byteswap(prefix);
-      known = all.size();
-      all.push_back({prefix, text, known, is_numeral});
+    const RankedText cell = text_of(each);
+    cancellable_work(cell.text.size() + sizeof(NumberedText));
+    auto& [known, number] = recent[(vm::hash_text(cell.text) >> 48) & (recent.size() - 1)];
+    if (number == 0 || known != cell) {
+      known = cell;
+      (cell.is_numeral ? numerals : others).push_back({cell.text, number = ++count});
     }
-    each = known;
+    each = number;
   }
-  const auto less = [=](const Distinct& a, const Distinct& b) {
-    cancellable_work(a.text.size() + 1);
-    if (a.is_numeral != b.is_numeral) return a.is_numeral != are_numerals_last;
-    if (a.prefix != b.prefix) return a.prefix < b.prefix;
-    return a.is_numeral ? a.text != b.text && vm::compare_numerals(a.text, b.text) < 0 : a.text < b.text;
-  };
-  std::ranges::sort(all, less);
-  std::vector<std::uint32_t> ranks(all.size());
-  for (std::size_t i = 1; i < all.size(); ++i)
-    ranks[all[i].number] = ranks[all[i - 1].number] + less(all[i - 1], all[i]);
+  sort_by_values(numerals);
+  sort_by_bytes(others);
+  std::vector<std::uint32_t> ranks(count + 1);
+  std::uint32_t next_rank = 0;
+  for (const auto* texts : are_numerals_last ? std::array{&others, &numerals} : std::array{&numerals, &others})
+    for (const NumberedText& each : *texts) ranks[each.number] = each.equals_previous ? next_rank - 1 : next_rank++;
   for (std::uint64_t& each : words) each = ranks[each];
 }
 
@@ -202,6 +258,16 @@ class RadixSort {
   }
 
   void sort() {
+    constexpr std::size_t compared_items_max = 384;  // Counting the digits of so few takes longer.
+    if (items_.size() <= compared_items_max)
+      std::ranges::stable_sort(items_, {}, [this](std::uint64_t item) { return item >> number_bits_; });
+    else
+      sort_by_digits();
+    for_each_item([mask = number_mask()](std::uint64_t& item, std::size_t) { item &= mask; });
+    used_bits_ = number_bits_;
+  }
+
+  void sort_by_digits() {
     constexpr unsigned digit_bits = 11, digits = 1 << digit_bits;
     other_.resize(items_.size());
     for (unsigned shift = number_bits_; shift < used_bits_; shift += digit_bits) {
@@ -216,8 +282,6 @@ class RadixSort {
           [=, to = other_.data()](std::uint64_t item, std::size_t share) { to[next_place(item, share)] = item; });
       items_.swap(other_);
     }
-    for_each_item([mask = number_mask()](std::uint64_t& item, std::size_t) { item &= mask; });
-    used_bits_ = number_bits_;
   }
 
   std::uint64_t number_mask() const { return (std::uint64_t{1} << number_bits_) - 1; }
@@ -234,7 +298,7 @@ class RadixSort {
 std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, std::span<const Slot> keys,
                                                       vm::KeyOrder order) {
   // Of more, one pass between two cancellation points would take longer than Ctrl-C may.
-  constexpr std::size_t keys_min = 512, keys_max = std::size_t{1} << 22;
+  constexpr std::size_t keys_min = 24, keys_max = std::size_t{1} << 22;
   if (keys.size() < keys_min || keys.size() > keys_max) return std::nullopt;
   vm::expect_work(keys.size() * 256);
   RadixSort sort(keys.size(), order);

@@ -23,6 +23,7 @@ std::uint64_t ordered_bits(double real);
 struct RankedText {
   std::string_view text;
   bool is_numeral = false;
+  bool operator==(const RankedText&) const = default;
 };
 // Replaces each word by the rank of its text among the different ones. Numerals are ranked by their values.
 void rank_texts(std::span<std::uint64_t> words, const std::function<RankedText(std::uint64_t)>& text_of,
