@@ -3,6 +3,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/words/streams/counted_texts.h"
 #include "kernel/dataflow/splits/flow_run.h"
@@ -311,18 +312,10 @@ NativeStatus freq_finish(NativeCall& call) {
   return job_in(first_argument(call)).make_map(call, wanted);
 }
 
-// Items of any other type: sorted, then equal neighbours are counted.
-NativeStatus freq_items(NativeCall& call) {
+NativeStatus count_neighbours(NativeCall& call, const std::vector<std::uint32_t>& order) {
   const types::Type* const type = call.types[0]->args[0];
-  OrderJob& sorting = job_of<OrderJob>(call, [&] { return new OrderJob(vm::list_count(first_argument(call))); });
-  const bool sorted = with_less(type, [&](auto less) {
-    const Slot* const items = items_of(first_argument(call));
-    return sorting.run(call, [&](std::uint32_t a, std::uint32_t b) { return less(items[a], items[b]); });
-  });
-  if (!sorted) return NativeStatus::again;
   vm::Root list(call.heap, first_argument(call));
   vm::Root counts(call.heap, vm::make_map(call.heap, type->is_ref, false, 0));
-  const std::vector<std::uint32_t>& order = sorting.order();
   const auto item = [&](std::size_t i) { return vm::list_at(list.get(), order[i]); };
   const auto add = [&](Slot key, std::size_t count) {
     if (vm::MapEntry* const known = type->is_ref ? vm::map_find(counts.get(), type, key) : nullptr) {
@@ -340,6 +333,20 @@ NativeStatus freq_items(NativeCall& call) {
     i = end;
   }
   return done(call, counts.get());
+}
+
+// Items of any other type: sorted, then equal neighbours are counted.
+NativeStatus freq_items(NativeCall& call) {
+  const types::Type* const type = call.types[0]->args[0];
+  if (!resumed(call))
+    if (const auto order = dataflow::radix_order(type, {items_of(call.args[0]), vm::list_count(call.args[0])}))
+      return count_neighbours(call, *order);
+  OrderJob& sorting = job_of<OrderJob>(call, [&] { return new OrderJob(vm::list_count(first_argument(call))); });
+  const bool sorted = with_less(type, [&](auto less) {
+    const Slot* const items = items_of(first_argument(call));
+    return sorting.run(call, [&](std::uint32_t a, std::uint32_t b) { return less(items[a], items[b]); });
+  });
+  return sorted ? count_neighbours(call, sorting.order()) : NativeStatus::again;
 }
 
 NativeStatus freq_list(NativeCall& call) {

@@ -1,4 +1,5 @@
 // The native parts of the ends of flows (share/m31/flow_ends.m31 and sums.m31), which merge what mappers have found.
+#include <ranges>
 #include <vector>
 
 #include "kernel/dataflow/sorting/radix_order.h"
@@ -98,18 +99,13 @@ NativeStatus count_one(NativeCall& call) {
   return done(call, 0);
 }
 
-// args: counts (var). Puts many keys in order in place, if they are strings. Returns whether it did.
+// args: counts (var). Puts many keys in order in place, if a radix sort can. Returns whether it did.
 NativeStatus sort_counts(NativeCall& call) {
   const types::Type* const key_type = call.types[0]->args[0];
   call.args[0] = vm::own(call.heap, call.args[0]);
   const std::span<vm::MapEntry> entries = vm::entries_of(call.args[0]);
-  std::vector<Slot> keys;
-  for (const vm::MapEntry& entry : entries) {
-    vm::note_cancellable_work(sizeof(vm::Box));
-    if (vm::held(key_type, entry.key).type->kind != types::TypeKind::string) return done(call, 0);
-    keys.push_back(entry.key);
-  }
-  const auto order = radix_order(key_type, keys);
+  const auto order =
+      radix_order(key_type, entries | std::views::transform(&vm::MapEntry::key) | std::ranges::to<std::vector>());
   if (!order) return done(call, 0);
   const std::vector<vm::MapEntry> before(entries.begin(), entries.end());
   for (std::size_t i = 0; i < entries.size(); ++i) entries[i] = before[(*order)[i]];
