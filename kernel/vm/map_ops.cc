@@ -103,7 +103,13 @@ void fill_map_index(Map* map) {
   Raw* index = as<Raw>(map->index);
   std::memset(index->words, 0, 8 * std::size_t{index->high()});
   std::span<MapEntry> entries = entries_of(slot_of(map));
-  for (std::uint64_t i = 0; i < entries.size(); ++i) enter(map, entries[i].hash, i);
+  constexpr std::size_t ahead = 16;
+  std::uint64_t mask = 0;
+  const std::uint32_t* const places = probe::index_of(map, mask);
+  for (std::uint64_t i = 0; i < entries.size(); ++i) {
+    if (i + ahead < entries.size()) __builtin_prefetch(places + probe::place_of(entries[i + ahead].hash, mask));
+    enter(map, entries[i].hash, i);
+  }
 }
 
 MapEntry* map_find_text(Slot map, std::string_view key) {

@@ -115,6 +115,9 @@ struct Fusion {
     Expr* fused = nullptr;
     function.inside(in, [&] { fused = in.infer_lambda(*rewritten, function.written, "fused"); });
     fused->span = consumer.arguments.back()->span;
+    if (consumer.name == "summarizeBy" && packed)
+      return in.call_word("_summariesOfEnd", {changeable_kids(*groups)[0], in.infer(*consumer.arguments[0]), fused},
+                          span);
     if (consumer.name == "summarizeBy")
       return in.call_word("_summarized", {groups, in.infer(*consumer.arguments[0]), fused}, span);
     if (consumer.name == "summarize")

@@ -358,7 +358,11 @@ std::vector<Slot> KeyTable::numbers_of(KeyTable& part) {
 }
 
 void KeyTable::adopt(KeyTable& part, const Slot& numbers) {
-  for (std::size_t i = 0, entry = 0; i < part.count(); ++i, entry = part.entry_after(entry)) {
+  for (std::size_t i = 0, entry = 0, ahead = 0; i < part.count(); ++i, entry = part.entry_after(entry)) {
+    for (std::size_t next = i; i % keys_ahead == 0 && next < std::min(i + keys_ahead, part.count()); ++next) {
+      if (vm::list_at(numbers, next) >= count()) prefetch(part.hash_at(ahead), false);
+      ahead = part.entry_after(ahead);
+    }
     if (vm::list_at(numbers, i) != count()) continue;
     vm::note_cancellable_work(found_key_bytes);
     const CopiedWords key(key_words_of(part.entry_at(entry)));

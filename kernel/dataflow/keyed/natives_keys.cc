@@ -113,17 +113,57 @@ vm::NativeStatus adopt_keys(vm::NativeCall& call) {
   return done(call, 0);
 }
 
-// args: a table, a list with a value for each key.
-vm::NativeStatus keys_to_map(vm::NativeCall& call) {
+// Each place in a large index misses the cache, so those are fetched first. key_at(i) and value_at(i) read roots.
+void append_all(vm::Heap& heap, vm::Root& map, const types::Type* map_type, std::size_t total, auto key_at,
+                auto value_at) {
+  const types::Type *const key_type = map_type->args[0], *const value_type = map_type->args[1];
+  std::array<std::uint64_t, 32> hashes{};
+  for (std::size_t first = 0; first < total; first += hashes.size()) {
+    const std::size_t count = std::min(hashes.size(), total - first);
+    vm::note_cancellable_work(count * entry_work_bytes);
+    std::uint64_t mask = 0;
+    const std::uint32_t* const index =
+        map.as<vm::Map>()->index ? vm::probe::index_of(map.as<vm::Map>(), mask) : nullptr;
+    for (std::size_t i = 0; i < count; ++i) {
+      hashes[i] = vm::hash_value(key_type, key_at(first + i));
+      if (index) __builtin_prefetch(index + vm::probe::place_of(hashes[i], mask));
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+      const vm::MapEntry entry{hashes[i], key_at(first + i), value_at(first + i)};
+      if (key_type->is_ref) vm::share(entry.key);
+      if (value_type->is_ref) vm::share(entry.value);
+      vm::map_append(heap, map, entry);
+    }
+  }
+}
+
+// Returns the keys of argument 0. All of them stay alive, so a collection in between would only copy them.
+Slot list_of_keys(vm::NativeCall& call) {
+  constexpr std::size_t keys_at_once = 1024, bytes_per_word = 32;
   KeyTable table = table_in(call, 0);
-  const types::Type *const key_type = call.result_type->args[0], *const value_type = call.result_type->args[1];
-  vm::Root map(call.heap, vm::make_map(call.heap, key_type->is_ref, value_type->is_ref, table.count()));
-  if (value_type->is_ref) vm::share_items(call.args[1]);
+  vm::Root keys(call.heap, vm::make_list(call.heap, call.types[0]->args[0]->is_ref, table.count()));
+  const std::size_t key_bytes = bytes_per_word * table.next_entry() / std::max<std::size_t>(table.count(), 1);
   for (std::size_t i = 0, entry = 0; i < table.count(); ++i, entry = table.entry_after(entry)) {
     vm::note_cancellable_work(entry_work_bytes);
-    const Slot key = table.key_at(entry);
-    vm::map_append(call.heap, map, {vm::hash_value(key_type, key), key, vm::list_at(call.args[1], i)});
+    if (i % keys_at_once == 0 && table.count() - i > keys_at_once)
+      vm::make_room_to_keep(call.heap, keys_at_once * key_bytes, table.count() * key_bytes);
+    vm::list_append(call.heap, keys, table.key_at(entry));
   }
+  return keys.get();
+}
+
+// args: a table.
+vm::NativeStatus keys_to_list(vm::NativeCall& call) { return done(call, list_of_keys(call)); }
+
+// args: a table, a list with a value for each key.
+vm::NativeStatus keys_to_map(vm::NativeCall& call) {
+  const auto& parts = call.result_type->args;
+  vm::Root map(call.heap, vm::make_map(call.heap, parts[0]->is_ref, parts[1]->is_ref, table_in(call, 0).count()));
+  const vm::Root keys(call.heap, list_of_keys(call));
+  append_all(
+      call.heap, map, call.result_type, vm::list_count(keys.get()),
+      [&](std::size_t i) { return vm::list_at(keys.get(), i); },
+      [&](std::size_t i) { return vm::list_at(call.args[1], i); });
   return done(call, map.get());
 }
 
@@ -133,43 +173,14 @@ vm::NativeStatus map_with_room(vm::NativeCall& call) {
   return done(call, vm::make_map(call.heap, parts[0]->is_ref, parts[1]->is_ref, call.args[1]));
 }
 
-// args: a Map (var), pairs with new keys. Each place in a large index misses the cache, so those are fetched first.
+// args: a Map (var), pairs with new keys.
 vm::NativeStatus append_entries(vm::NativeCall& call) {
-  const types::Type *const key_type = call.types[0]->args[0], *const value_type = call.types[0]->args[1];
   vm::Root map(call.heap, call.args[0] = vm::own(call.heap, call.args[0]));
-  const auto part = [&](std::size_t at, std::uint32_t field) {
-    return vm::field_slot(vm::list_at(call.args[1], at), field);
+  const auto part = [&](std::uint32_t field) {
+    return [&call, field](std::size_t at) { return vm::field_slot(vm::list_at(call.args[1], at), field); };
   };
-  std::array<std::uint64_t, 32> hashes{};
-  for (std::size_t first = 0; first < vm::list_count(call.args[1]); first += hashes.size()) {
-    const std::size_t count = std::min(hashes.size(), vm::list_count(call.args[1]) - first);
-    vm::note_cancellable_work(count * entry_work_bytes);
-    std::uint64_t mask = 0;
-    const std::uint32_t* const index =
-        map.as<vm::Map>()->index ? vm::probe::index_of(map.as<vm::Map>(), mask) : nullptr;
-    for (std::size_t i = 0; i < count; ++i) {
-      hashes[i] = vm::hash_value(key_type, part(first + i, 0));
-      if (index) __builtin_prefetch(index + vm::probe::place_of(hashes[i], mask));
-    }
-    for (std::size_t i = 0; i < count; ++i) {
-      const vm::MapEntry entry{hashes[i], part(first + i, 0), part(first + i, 1)};
-      if (key_type->is_ref) vm::share(entry.key);
-      if (value_type->is_ref) vm::share(entry.value);
-      vm::map_append(call.heap, map, entry);
-    }
-  }
+  append_all(call.heap, map, call.types[0], vm::list_count(call.args[1]), part(0), part(1));
   return done(call, 0);
-}
-
-// args: a table.
-vm::NativeStatus keys_to_list(vm::NativeCall& call) {
-  KeyTable table = table_in(call, 0);
-  vm::Root keys(call.heap, vm::make_list(call.heap, call.result_type->args[0]->is_ref, table.count()));
-  for (std::size_t i = 0, entry = 0; i < table.count(); ++i, entry = table.entry_after(entry)) {
-    vm::note_cancellable_work(entry_work_bytes);
-    vm::list_append(call.heap, keys, table.key_at(entry));
-  }
-  return done(call, keys.get());
 }
 
 // args: pairs of a key and an Int, n. Returns those that fewer than n earlier pairs precede in the order of `top`.

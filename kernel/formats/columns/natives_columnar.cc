@@ -123,6 +123,8 @@ NativeStatus split_rows(NativeCall& call) {
             count));
     }
     vm::note_cancellable_work(cell_work * fields.size());
+    if (const std::size_t bytes = sizeof(vm::Box) * fields.size(); i % discarded_cells == 0 && count > discarded_cells)
+      vm::make_room_to_keep(call.heap, bytes * discarded_cells, (bytes + sizeof(vm::Box)) * count);
     Root record(call.heap, row().value);
     for (std::uint32_t f = 0; f < fields.size(); ++f)
       put(places[f], shared_box(call.heap, fields[f], vm::field_slot(record.get(), f)));
