@@ -22,7 +22,7 @@ bool starts_name(std::string_view word, std::string_view lower_name) {
 
 int number_of_name(std::string_view word, std::span<const std::string_view> names) {
   for (std::size_t i = 0; word.size() >= 3 && i < names.size(); ++i)
-    if (starts_name(word, names[i])) return static_cast<int>(i) + 1;
+    if ((word[0] | 0x20) == names[i][0] && starts_name(word, names[i])) return static_cast<int>(i) + 1;
   return 0;
 }
 

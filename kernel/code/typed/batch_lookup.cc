@@ -3,7 +3,7 @@
 namespace m31::code {
 
 const core::Expr* BatchLookup::result(LoopBuilder& build) const {
-  constexpr std::int64_t sampled_lookups = 8, sampled_rows_max = 24;
+  constexpr std::int64_t sampled_lookups = 48, sampled_rows_max = 128;  // The rows of a sorted file come in runs.
   const types::Type *const whole = LoopBuilder::int_type(), *const truth = LoopBuilder::bool_type();
   const std::uint32_t results = build.local_of_loop(build.make(core::Op::make_list, types::list_of(whole)));
   const std::uint32_t has_batch = build.local_of_loop(build.boolean(false));

@@ -170,7 +170,14 @@ void ColumnPacker::add_words(CellForm form, std::span<const vm::Slot> words) {
   if (shared_.values) copy_shared();
   const std::size_t before = count_;
   const auto cell_at = [&](std::size_t i) { return FlatCell{form, words[i]}; };
-  if (has_codes_) all_batches(words.size(), cell_at, [this](auto cells) { return add_batch(cells), has_codes_; });
+  const bool is_constant = words.size() > 1 && std::ranges::adjacent_find(words, std::not_equal_to()) == words.end();
+  if (has_codes_)
+    all_batches(is_constant ? 1 : words.size(), cell_at, [this](auto cells) { return add_batch(cells), has_codes_; });
+  if (has_codes_ && is_constant) {
+    const std::uint16_t code = codes_[codes_.size() - 1];
+    std::fill_n(codes_.extend(words.size() - 1), words.size() - 1, code);
+    count_ += words.size() - 1;
+  }
   words = words.subspan(count_ - before);
   if (words.empty()) return;
   std::ranges::copy(words, extend_store(store_, form, words.size()));
@@ -203,8 +210,9 @@ void ColumnPacker::append_copy(const vm::TableColumn& column, std::size_t count)
   if (waiting_nones_ > 0) store_nones();
   if (shared_.values) copy_shared();
   const CellStore& more = *column.values;
-  if (!has_codes_ && !column.codes && !column.rows && count == more.size()) return append_store(more);
-  if (has_codes_ && column.codes && !column.rows && count == column.codes->size() && append_codes(column)) return;
+  const bool is_whole = !column.rows && count == (column.codes ? column.codes->size() : more.size());
+  if (is_whole && has_codes_ && append_codes(column)) return;
+  if (is_whole && !column.codes) return append_store(more);
   all_batches(
       count, [&](std::size_t row) { return column.at(row); },
       [this](std::span<const FlatCell> cells) { return add_batch(cells), true; });
@@ -217,9 +225,13 @@ bool ColumnPacker::append_codes(const vm::TableColumn& column) {
           column.values->size(), [&](std::uint32_t value) { return column.values->at(value); },
           [&](std::span<const FlatCell> cells) { return add_codes(cells, own) == cells.size(); }))
     return drop_codes(), false;
-  std::ranges::transform(*column.codes, codes_.extend(column.codes->size()),
-                         [&](std::uint16_t code) { return own[code]; });
-  count_ += column.codes->size();
+  const std::size_t count = column.codes ? column.codes->size() : own.size();
+  std::uint16_t* const to = codes_.extend(count);
+  if (column.codes)
+    std::ranges::transform(*column.codes, to, [&](std::uint16_t code) { return own[code]; });
+  else
+    std::ranges::copy(own, to);
+  count_ += count;
   return true;
 }
 
