@@ -99,7 +99,7 @@ void ChunkIntake::begin_text(std::size_t offset, std::size_t text) {
   begins_.push_back({committed_bytes_ + offset, text, offset > 0});
 }
 
-void ChunkIntake::commit(std::size_t size_bytes) {
+void ChunkIntake::commit(std::size_t size_bytes, bool announces) {
   std::unique_lock lock(mutex_);
   filled_ += size_bytes;
   committed_bytes_ += size_bytes;
@@ -109,7 +109,12 @@ void ChunkIntake::commit(std::size_t size_bytes) {
     std::exchange(filling_, nullptr)->drop();
     taken_ = filled_ = 0;
   }
-  wake_consumer(lock);
+  if (announces) wake_consumer(lock);
+}
+
+void ChunkIntake::announce() {
+  std::unique_lock lock(mutex_);
+  if (!ready_.empty() || waiting_bytes() > 0) wake_consumer(lock);
 }
 
 void ChunkIntake::end() {

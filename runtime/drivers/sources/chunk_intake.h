@@ -46,7 +46,8 @@ class ChunkIntake {
   // ---- reader. REQUIRES: it holds the claim.
   std::span<char> room();                    // where to read to: chunk_room_bytes_min bytes at least
   void begin_text(std::size_t offset, std::size_t text);   // one of several begins so many bytes, a line end between two, behind what was committed
-  void commit(std::size_t size_bytes);       // so many were read there
+  void commit(std::size_t size_bytes, bool announces = true);   // so many were read there
+  void announce();                           // It wakes the consumer if bytes wait for it. This needs no claim.
   void end();                                // no more; gives up the claim
   void fail(std::string message);            // likewise
   bool go_on();                              // false: enough for now, or nobody listens; the claim is given up

@@ -147,6 +147,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
 
   void prepare_for(const struct stat& status) {
+    size_bytes_ = static_cast<std::uint64_t>(status.st_size);
     waits_for_events_ = S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISCHR(status.st_mode);
     if (waits_for_events_) has_met_pipe_.store(true, std::memory_order_relaxed);
     is_terminal_ = waits_for_events_ && isatty(fd_) == 1;
@@ -208,13 +209,22 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   // ---- on the pool
   void job() {
     const ChargedTime charged(files_ ? files_->sandbox().get() : nullptr);
-    for (int reads = 0; reads < reads_per_job_max; ++reads) {
-      if (fd_ < 0 && !open_next()) return;
-      if (waits_for_events_) return arm_on_io_thread();
-      Step step = read_some();
-      if (step == Step::stopped || !intake.go_on()) return;
+    const bool goes_on = read_files();
+    intake.announce();
+    if (goes_on) submit_job();
+  }
+
+  // Waking the consumer takes longer than reading a small file, so a job reads many of those before it does.
+  bool read_files() {
+    constexpr std::size_t small_reads_per_read = 16, small_bytes_max = 16 << 10;
+    for (std::size_t cost = 0; cost < reads_per_job_max * small_reads_per_read;) {
+      if (fd_ < 0 && !open_next()) return false;
+      if (waits_for_events_) return arm_on_io_thread(), false;
+      const bool is_small = size_bytes_ > 0 && size_bytes_ <= small_bytes_max;
+      cost += is_small ? 1 : small_reads_per_read;
+      if (read_some(!is_small) == Step::stopped || !intake.go_on()) return false;
     }
-    submit_job();
+    return true;
   }
 
   // Opens the next file; false: there is none, or it cannot be opened, and the intake knows.
@@ -251,7 +261,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   enum class Step { read, read_blocking, dry, next_file, stopped };
 
   // Reads once, at most to the end of the buffer.
-  Step read_some() {
+  Step read_some(bool announces = true) {
     std::span<char> room = intake.room();
     // The newline between two files comes with the first bytes of the second.
     std::size_t separator = owes_newline_ ? 1 : 0;
@@ -273,7 +283,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       ends_in_newline_ = last == '\n';
       owes_newline_ = false;
       if (std::exchange(is_new_file_, false)) intake.begin_text(separator, next_ - 1);
-      intake.commit(separator + static_cast<std::size_t>(got));
+      intake.commit(separator + static_cast<std::size_t>(got), announces);
       return blocking ? Step::read_blocking : Step::read;
     }
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return Step::dry;
@@ -303,6 +313,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   std::string shown_;                    // the one being read
   int fd_ = -1;
   std::shared_ptr<const Fd> shared_;     // Readers of ranges may use the same file.
+  std::uint64_t size_bytes_ = 0;         // It is 0 for the files of /proc, whose reads may block.
   int error_ = 0;                        // why there is no fd
   bool waits_for_events_ = false;
   bool is_terminal_ = false;
