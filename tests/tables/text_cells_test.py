@@ -207,6 +207,16 @@ print(has(counts, text[1]), sys.gather([spawn has(counts, text[1])]))
                 self.assertEqual(self.assert_ok(self.code(code)).text,
                                  "6 6 6\n6 6 6\nTrue [True]\n")
 
+    def test_a_join_meets_its_text_whichever_keys_came_first(self):
+        day, text = "time.date(2024, 1, 2)", '"2024-01-02"'
+        for mine, theirs in (day, text), (text, day):
+            for first in "5", '"x"', "True", "time.date(2020, 1, 1)":
+                for source in "a", "spread(a)":
+                    self.assert_prints(f"""
+a: List[Any] = [{{k: {mine}}}, {{k: {mine}}}]
+b: List[Any] = [{{k: {first}, v: 0}}, {{k: {theirs}, v: 1}}]
+{source} | joinBy(b, .k) | map(.v)""", "1\n1")
+
     def test_a_text_cell_is_a_date_where_one_is_required(self):
         self.table(["2025-01-30", "2025-03-01"])
         self.gives("map(.x.month)", ["1", "3"])

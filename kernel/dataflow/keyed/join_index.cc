@@ -44,6 +44,7 @@ std::size_t first_join_slot(std::uint64_t hash, std::size_t count) {
 Slot filter_bits_of(std::uint64_t hash) { return Slot{1} << hash % 64 | Slot{1} << hash / 64 % 64; }
 
 const JoinBatch& batch_at(Slot batches, std::size_t number) { return *vm::as<JoinBatch>(vm::list_at(batches, number)); }
+std::span<const Slot> keys_in(Slot list) { return {vm::items_of(list), vm::list_count(list)}; }
 std::size_t row_words_of(const JoinBatch& batch) { return word_count_of(batch.bytes) - batch.count; }
 RowSummary summary_of(const JoinBatch& batch, std::size_t row) {
   return std::bit_cast<RowSummary>(word_in(batch.bytes, row_words_of(batch) + row));
@@ -181,6 +182,8 @@ void JoinIndex::build(const Slot& batches, bool are_words_missing) {
   gather_rows(batches);
   fields().are_words_missing = are_words_missing;
   fields().has_text_forms = has_part_with_text_form(fields().sample);
+  for (std::size_t i = 0; i < vm::list_count(batches); ++i)
+    fields().has_text_forms |= std::ranges::any_of(keys_in(batch_at(batches, i).key_kinds), has_part_with_text_form);
   std::size_t row_count = 0, batch_start = word_count_of(fields().rows);
   for (std::size_t i = 0; i < vm::list_count(batches); ++i) row_count += batch_at(batches, i).count;
   SlotFiller filler(*this, row_count);
@@ -235,7 +238,7 @@ template <class HasKey>
   }
 }
 
-std::optional<JoinIndex::Cursor> JoinIndex::find(const Slot& boxed_key) {
+std::optional<JoinIndex::Cursor> JoinIndex::find(const Slot& boxed_key, const Slot& examples) {
   PackedKey packed;
   const std::uint64_t hash = hash_of(boxed_key, packed);
   std::string fault;
@@ -247,13 +250,14 @@ std::optional<JoinIndex::Cursor> JoinIndex::find(const Slot& boxed_key) {
   });
   KeyKinds kinds = fields().kinds;
   if (fields().mixes_spellings) kinds.spelt |= parts_with_labels(boxed_key);
-  kinds.parsed |= parts_to_parse(boxed_key, fields().sample, found != no_row);
+  for (const Slot example : keys_in(examples)) kinds.parsed |= parts_to_parse(boxed_key, example, found != no_row);
   if (kinds != fields().kinds) [[unlikely]] {
     index_again(kinds);
-    return find(boxed_key);
+    return find(boxed_key, examples);
   }
   if (found != no_row) return found;
-  if (std::string doubt = about_undecided_key(boxed_key, fields().sample); !doubt.empty()) fault = std::move(doubt);
+  for (const Slot example : keys_in(examples))
+    if (std::string doubt = about_undecided_key(boxed_key, example); !doubt.empty()) fault = std::move(doubt);
   if (fault.empty()) return no_row;
   vm::raise_error(vm::fibril_of(heap_), ErrorKind::value_error, "joinBy: " + fault);
   return std::nullopt;

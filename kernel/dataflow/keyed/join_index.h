@@ -29,8 +29,8 @@ class JoinIndex {
   void build(const Slot& batches, bool are_words_missing);
 
   // If the key shows that the first table reads its cells differently, the rows are indexed again, and earlier cursors
-  // become invalid. The key must be a root. May collect.
-  std::optional<Cursor> find(const Slot& boxed_key);  // Returns nothing after raising an error.
+  // become invalid. `examples` is a list with a key of each kind that the rows have. Both must be roots. May collect.
+  std::optional<Cursor> find(const Slot& boxed_key, const Slot& examples);  // Returns nothing after raising an error.
   // This neither allocates nor throws. It returns nothing unless the words of the key decide.
   static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
   static std::optional<Cursor> find_words(Slot table, const PackedKey& key);

@@ -38,6 +38,7 @@ struct JoinFacts : vm::Object {
   std::uint64_t adds_columns;
   Slot used;
   std::uint64_t are_words_missing, time_kind, count;
+  Slot key_kinds;
 };
 
 // The table may move.
@@ -180,7 +181,8 @@ vm::NativeStatus latest_match(vm::NativeCall& call) {
 }
 
 vm::NativeStatus first_match(vm::NativeCall& call) {
-  const auto cursor = TableOfJoin(call)->find(call.args[1]);
+  vm::Root examples(call.heap, vm::as<JoinFacts>(vm::as<Join>(call.args[0])->facts)->key_kinds);
+  const auto cursor = TableOfJoin(call)->find(call.args[1], vm::Heap::slot(&examples));
   return cursor ? done(call, static_cast<Slot>(*cursor)) : vm::NativeStatus::raised;
 }
 Slot next_match(Slot join, Slot cursor) {
