@@ -274,6 +274,24 @@ print(fs.get({word: "w1"})?.freq)""")
             subprocess.run(["chmod", "-R", "u+w", self.path("data")], check=True)
 
 
+class Additions(shell.ShellTest):
+    SPACE = 'fs.addSpace({key: "page", value: {hits: Int}})\nfn more(by: Int) -> Int: Int.incr(by)\nup = True\n'
+
+    def test_one_that_would_overwrite_the_attribute_is_refused(self):
+        for code in ('fs.invoke({page: "a", hits: if up: Int.incr(5) else: Int.decr(5)})',
+                     'fs.invoke({page: "a", hits: Int.incr(5) * 2})',
+                     'fs.invoke({page: "a", hits: more(5)})',
+                     'fs.invoke({...{page: "a"}, hits: Int.incr(5)})',
+                     'r = {page: "a", hits: Int.incr(5)}; fs.invoke(r)'):
+            with self.subTest(code):
+                self.assert_refused(self.code(self.SPACE + code), "this would overwrite the attribute")
+
+    def test_its_amount_can_be_chosen_and_its_result_stored(self):
+        self.assert_prints(self.SPACE + """fs.put({page: "a", hits: 10})
+r = fs.invoke({page: "a", hits: Int.incr(if up: 5 else: -5)})
+fs.invoke({page: "b", hits: r.hits}).hits""", "15")
+
+
 class SystemCalls(shell.ShellTest):
     @unittest.skipIf(shell.ATTACHED, "it would count those of the link")
     def test_a_million_local_messages_make_few(self):

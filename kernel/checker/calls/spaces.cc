@@ -1,5 +1,6 @@
 // fs: operations on spaces that are known when the program is checked. What the host gets is said in runtime/drivers/store/fs_call.h.
 #include <algorithm>
+#include <set>
 
 #include "kernel/checker/calls/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
@@ -106,24 +107,46 @@ Addition addition_of(const Node& node) {
   return found;
 }
 
-// Of the value of an attribute in fs.invoke. A name that only ever holds a constant addition means that one. Elsewhere `Int.incr(n)` is the
-// number behind n, and sets the attribute.
-Addition addition_in_invoke(Inference& in, const Node& value) {
-  if (const Addition written = addition_of(value); written.is) return written;
-  std::vector<const Node*> parts;
-  if (value.is(Kind::binary)) parts.assign(value.kids.begin(), value.kids.end());
-  if (value.is(Kind::name)) {
-    parts = in.values_assigned(value.text);
-    const Addition named = parts.size() == 1 ? addition_of(*parts[0]) : Addition{};
-    if (named.is && (!named.by || named.by->is(Kind::int_lit))) {
-      in.instance.named_calls += "+" + std::to_string(named.sign * (named.by ? named.by->number : 1));
-      return named;
-    }
+// Looks for `Int.incr(n)` or `Int.decr(n)` in an expression, and in the variables and functions of the program that it names.
+// Anywhere but as the whole value of an attribute, that is a plain number, which would overwrite the stored one.
+class HiddenAdditions {
+ public:
+  explicit HiddenAdditions(Inference& in) : in_(in) {}
+
+  bool are_in(const Node* node) {
+    if (!node || (node->is(Kind::method_call) && node->text == "invoke")) return false;
+    if (addition_of(*node).by) return true;
+    if (node->is(Kind::name) && followed_.insert(node->text).second && are_behind(node->text)) return true;
+    return std::ranges::any_of(node->kids, [this](const Node* kid) { return are_in(kid); });
   }
-  if (std::ranges::any_of(parts, [](const Node* each) { return addition_of(*each).by != nullptr; }))
-    in.reporter.warn(value.span, "this overwrites the attribute: `Int.incr(n)` and `Int.decr(n)` are treated as plain numbers here",
-            "to increment the stored value, write `Int.incr(n)` as the whole value; to overwrite it, write `n + 1`");
-  return {};
+
+ private:
+  bool are_behind(std::string_view name) {
+    std::vector<const Node*> meanings = in_.values_assigned(name);
+    const Module& module = *in_.context.module;
+    if (const auto found = module.fns.find(name); found != module.fns.end() && !module.is_library)
+      for (const FnDef* each : found->second) meanings.push_back(each->node);
+    return std::ranges::any_of(meanings, [this](const Node* each) { return are_in(each); });
+  }
+
+  Inference& in_;
+  std::set<std::string_view> followed_;
+};
+
+Expr* refuse_hidden_addition(Inference& in, const Node* value) {
+  if (!HiddenAdditions(in).are_in(value)) return nullptr;
+  return in.error(value->span, "this would overwrite the attribute, because `Int.incr(n)` and `Int.decr(n)` are plain numbers here",
+                  "to add to the stored value, write `Int.incr(..)` around the whole value in this call; to overwrite it, write `n + 1`");
+}
+
+// Of the value of an attribute in fs.invoke. A name that only ever holds a constant addition means that one.
+Addition addition_in_invoke(Inference& in, const Node& value) {
+  if (!value.is(Kind::name)) return addition_of(value);
+  const std::vector<const Node*> assigned = in.values_assigned(value.text);
+  const Addition named = assigned.size() == 1 ? addition_of(*assigned[0]) : Addition{};
+  if (!named.is || (named.by && !named.by->is(Kind::int_lit))) return {};
+  in.instance.named_calls += "+" + std::to_string(named.sign * (named.by ? named.by->number : 1));
+  return named;
 }
 
 }  // namespace
@@ -213,6 +236,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
   if (literal) {
     for (const Node* each : args[0].node->kids) fields.push_back({each->text, each->kids[0], nullptr, each->span});
   } else {
+    if (Expr* refused = name == "invoke" ? refuse_hidden_addition(*this, args[0].node) : nullptr) return refused;
     Expr* value = value_of(args[0]);
     const Type* type = known(value->type, at);
     if (type->kind == TypeKind::never) return poison(node.span);
@@ -314,6 +338,8 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       kids.push_back(by);
       continue;
     }
+    if (Expr* refused = name == "invoke" && !is_key && without_none(type) == integer ? refuse_hidden_addition(*this, field.node) : nullptr)
+      return refused;
     if (!is_key && (name == "delete" || name == "version" || (finish && needs_key))) {
       if (literal) return error(field.span, "fs." + std::string(name) + " takes only the key", "leave `" + std::string(field.name) + "` out");
       continue;
