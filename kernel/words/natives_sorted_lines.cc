@@ -19,7 +19,8 @@ class SortedLines final : public LineStage {
 
   State poll(vm::Fibril& fibril) override {
     for (std::int64_t fuel = fuel_per_poll; disorder_.empty();) {
-      if (sides_[0].has_ended && (sides_[1].has_ended || !merges_)) return state_after(Pull::end);
+      // Even lines that are too late for the result are read, since their disorder would make it wrong.
+      if (sides_[0].has_ended && sides_[1].has_ended) return state_after(Pull::end);
       Side& side = sides_[sides_[0].is_due ? 0 : 1];
       if (!side.is_due) {
         compare();

@@ -125,10 +125,14 @@ for n in [0, 1, 8, 9, 3000, 20000, 20001, 30000]:
     def test_mistakes_are_named(self):
         self.write("a", "a\nc\nb\n")
         self.write("z", "z\n")
+        self.write("0", "0\n")
         for code, message in {
                 'files("a") | mergeSorted(files("z"))': "first input is not",
                 'files("z") | minusSorted(files("a"))': "its item 3 is",
                 '["z"] | minusSorted(files("a"))': "its item 3 is",
+                '["0"] | minusSorted(files("a"))': "its item 3 is",
+                'files("0") | minusSorted(files("a"))': "its item 3 is",
+                'files("0") | intersectSorted(files("a"))': "its item 3 is",
                 'x = [files("a")]; x[0] | minusSorted(x[0])': "only once",
                 'files("a") | column([0, -1])': "counted from 0",
                 'files("a") | column(take([0], 0))': "is empty",
