@@ -14,7 +14,8 @@ import shell  # noqa: E402
 
 OWN = ["state/m31/constellation/key", "state/m31/history", "data/m31/note",
        "run/m31/note"]
-CREDENTIALS = ["home/.ssh/id", "home/.aws/credentials"]
+CREDENTIALS = ["home/.ssh/id", "home/.aws/credentials", "home/.pgpass",
+               "home/.netrc", "home/.kube/config", "home/.docker/config.json"]
 READS = ["host.read(P)", "host.readBytes(P)", "files(P) | list",
          "files([P]) | list", "files(P, follow: True) | take(1) | list",
          "host.size(P)", 'host.sql(P, "select 1")', "sys.secretFile(P)"]
@@ -239,7 +240,8 @@ class Jail(FilesTest):
             self.assertEqual(
                 self.found_by(f"sandbox({{sh, host, fs}}).run(() => {call})"),
                 ["outside/file"])
-        self.assertEqual(len(self.found_by('sh("GREP", jail: False)')), 7)
+        self.assertEqual(len(self.found_by('sh("GREP", jail: False)')),
+                         len([*OWN, *CREDENTIALS, "outside/file"]))
 
     def test_a_hidden_script_or_working_folder(self) -> None:
         self.write(OWN[1], "echo marker | cat\n")

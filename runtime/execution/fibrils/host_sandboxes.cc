@@ -68,7 +68,7 @@ std::string refusal_of_target(const Sandbox& sandbox, std::string_view operation
   const std::string real = resolved_path(path, !renames && operation != "host.remove" && operation != "host.ls");
   const std::string shown = "`" + std::string(written.substr(0, 200)) + "`";
   if (is_private_path(real) || (renames && has_private_path_below(real)))
-    return "no sandbox can use " + shown + ": the files of M31, ~/.ssh, ~/.aws, and the environment and memory of processes are private";
+    return "no sandbox can use " + shown + ": the files of M31, credentials such as ~/.ssh, and the environment and memory of processes are private";
   // The restrictions have already seen a path that has no link.
   std::error_code ignored;
   if (real == stored_path(std::filesystem::absolute(path, ignored).native()) || may_use_resolved(&sandbox, real)) return {};

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <climits>
 #include <deque>
 #include <filesystem>
@@ -57,12 +58,17 @@ void add_to_stores(const std::string& real) {
   if (write_all(file.get(), text)) std::ignore = ::ftruncate(file.get(), static_cast<off_t>(text.size()));
 }
 
+// These are in the home folder.
+constexpr std::array credential_names{"/.ssh",    "/.gnupg",           "/.netrc",  "/.git-credentials",
+                                      "/.aws",    "/.azure",           "/.kube",   "/.config/gcloud",
+                                      "/.pgpass", "/.pg_service.conf", "/.my.cnf", "/.docker/config.json"};
+
 struct PrivatePaths {
   PrivatePaths() {
     for (const std::string& folder : {state_directory(), data_directory(), runtime_directory()})
       if (!folder.empty()) own.push_back(resolved_path(folder));
     if (const char* const home = std::getenv("HOME"); home && *home)
-      for (const char* const name : {"/.ssh", "/.aws"}) credentials.push_back(resolved_path(home + std::string(name)));
+      for (const char* const name : credential_names) credentials.push_back(resolved_path(home + std::string(name)));
   }
 
   void read_stores_if_changed() {

@@ -22,7 +22,7 @@ std::string resolved_path(const std::string& path, bool follows_last = true);
 // Hides a store outside the usual folder from jails and sandboxes, also from those of the user's other processes. A
 // final `*` matches the rest of a name.
 void keep_private(const std::string& path);
-// Returns M31's own folders and files, resolved. `with_credentials` adds ~/.ssh and ~/.aws.
+// Returns M31's own folders and files, resolved. `with_credentials` adds those of other tools, such as ~/.ssh.
 std::vector<std::string> private_paths(bool with_credentials);
 // These take a resolved path. The environment and the memory of processes are private too.
 bool is_private_path(const std::string& real);
