@@ -166,6 +166,14 @@ class EndOfScript(shell.ShellTest):
         self.assert_ok(self.code(self.WORK + "for n in 0..3: spawn work(n)"))
         self.assertEqual(self.outputs(), ["out0", "out1", "out2"])
 
+    def test_it_waits_for_the_next_try(self):
+        self.assert_ok(self.code(self.WORK + """fn flaky():
+  host.append("tries", "x")
+  if len(host.read("tries")) < 3: raise errors.ValueError("not yet")
+  work(0)
+for _ in 0..1: spawn sys.retry(flaky, pause: 100ms)"""))
+        self.assertEqual(self.outputs(), ["out0"])
+
     def test_it_waits_for_the_children_of_that_fibril(self):
         self.assert_ok(self.code(self.WORK + """fn all():
   _ = [0, 1] | parallel(work) | list

@@ -17,13 +17,21 @@ struct AwaitedFibrils {
   std::uint64_t progress = 0;  // It changes whenever one of them runs, starts or ends.
 };
 
+// The pauses of `sys.retry` come to an end, unlike those of a loop that polls.
+bool pauses_before_retry(const vm::Fibril& fibril) {
+  constexpr std::size_t sleep_and_its_caller = 2;
+  return std::ranges::any_of(vm::look_at_frames(fibril, sleep_and_its_caller, 0), [](const vm::Frame& frame) {
+    return frame.function && frame.function->is_of_library && frame.function->name == "sys_supervision._retried";
+  });
+}
+
 bool waits_for_outside_event(const FibrilRecord& fibril) {
   if (fibril.state == FibrilState::selecting) return fibril.extra_->timer.is_set();
   if (fibril.state != FibrilState::sleeping && fibril.state != FibrilState::calling) return false;
   constexpr std::string_view waits[] = {"sys.sleep",    "fs.watch",  "net.next",    "net.requests",
                                         "net.select",   "net.wait",  "net.keep",    "service.next",
                                         "service.take", "stdin.ask", "stdin.secret"};
-  return std::ranges::count(waits, vm::operation_of(*fibril.vm)) > 0;
+  return std::ranges::count(waits, vm::operation_of(*fibril.vm)) > 0 && !pauses_before_retry(*fibril.vm);
 }
 
 bool is_at_rest(const FibrilRecord& fibril) {
