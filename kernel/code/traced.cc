@@ -94,7 +94,7 @@ class Rewriter {
     set->index = static_cast<std::uint32_t>(original_.locals.size()) + local;
     return set;
   }
-  // Of several locals with one name, the one that was assigned last is meant.
+  // If several locals have the same name, the debugger shows the one that was assigned last.
   void note_assigned(std::uint32_t local, const Expr& like, std::vector<const Expr*>& statements) {
     if (!is_kept_when_traced(original_, local)) return;
     for (std::uint32_t i = 0; i < original_.locals.size(); ++i)

@@ -22,7 +22,7 @@ class Debugger {
   std::vector<std::string> note_failure(vm::Fibril& root, bool is_in_sandbox);
   void note_calls(std::vector<ShownCall> calls);
 
-  // These return what the user is told.
+  // These return the message for the user.
   Event open();
   Event move(bool is_up);
   void close() { selected_.reset(); }
