@@ -146,6 +146,15 @@ class ColumnRewriter {
     return made;
   }
 
+  // Sets `has_cells` if any part of a tuple or record reads a column.
+  const Node* of_row(const Node& node, bool& has_cells) {
+    if (is_compound(node) || node.is(Kind::record_field))
+      return with_changed_kids(arena_, node, [&](const Node& kid) { return of_row(kid, has_cells); });
+    const Part part = part_for(node);
+    has_cells |= part.has_cells();
+    return operand(part, part.has_cells());
+  }
+
   // A tuple, a record or a length would be a single value, and so fill the column with what was meant for each row.
   Part new_column(const Node& field) {
     const std::optional<CallStep> call = CallStep::of(field[0]);
@@ -153,13 +162,7 @@ class ColumnRewriter {
       in_.error(field[0].span, "`len` of a column could mean the number of rows, or the length of each cell",
                 fmt::format("write `len({})`, or `{}.map(len)`", table_, syntax::print(*call->input)));
     bool has_cells = false;
-    const auto of_row = [&](this const auto& self, const Node& node) -> const Node* {
-      if (is_compound(node) || node.is(Kind::record_field)) return with_changed_kids(arena_, node, self);
-      const Part part = part_for(node);
-      has_cells |= part.has_cells();
-      return operand(part, part.has_cells());
-    };
-    const Node* const row = is_compound(field[0]) ? of_row(field[0]) : nullptr;
+    const Node* const row = is_compound(field[0]) ? of_row(field[0], has_cells) : nullptr;
     const Node* const value = has_cells ? for_all_rows(*row) : whole(part_for(field[0]));
     return {with_changed_kids(arena_, field, [&](const Node&) { return value; }), Shape::value};
   }
