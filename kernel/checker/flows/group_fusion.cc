@@ -8,6 +8,7 @@
 #include "kernel/checker/flows/packed_calls.h"
 #include "kernel/checker/flows/read_once.h"
 #include "kernel/checker/flows/summary_function.h"
+#include "kernel/checker/flows/written_rows.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/syntax/fingerprint.h"
 
