@@ -78,10 +78,11 @@ for n in [0, 1, 8, 9, 3000, 20000, 20001, 30000]:
 
     @unittest.skipUnless(shell.RELEASE, "sanitizers need more memory")
     def test_very_long_last_lines(self):
-        self.write("t", b"a\n" + b"x" * 60_000_000)
+        # The limit is only checked after each 64 MiB of allocations.
+        self.write("t", b"a\n" + b"x" * 140_000_000)
         self.write("u", b"b")
         code = 'files(["t", "u"]) | last(3) | map(len)'
-        self.assertEqual(self.printed(code), b"1\n60000000\n1\n")
+        self.assertEqual(self.printed(code), b"1\n140000000\n1\n")
         done = self.run_shell("--memory", "30MB", "-c", code)
         self.assertIn("LimitExceeded", done.complaint)
 
