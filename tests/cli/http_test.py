@@ -84,7 +84,9 @@ fn fetch(url: String) -> Int: http.req(url).status
 fetch("//127.0.0.1:{PAGE}/")
 asked = [spawn fetch("http://host\\(i).test/") for i in 0..300]
 sys.sleep(300ms)
-for each in asked[0..100]: sys.kill(each)
+# A killed request passes its turn on, and its thread stays until the name
+# server gives up. So those that still wait for a turn are killed first.
+for each in reverse(asked[0..100]): sys.kill(each)
 status = fetch("//127.0.0.1:{PAGE}/")
 print(status, len(sys.fibrils()) > 200)  # None of the others has timed out.
 sys.sleep(1h)""")
