@@ -139,7 +139,7 @@ Expr* refuse_hidden_addition(Inference& in, const Node* value) {
                   "to add to the stored value, write `Int.incr(..)` around the whole value in this call; to overwrite it, write `n + 1`");
 }
 
-// Of the value of an attribute in fs.invoke. A name that only ever holds a constant addition means that one.
+// Returns the addition that a value in fs.invoke stands for. That includes a variable whose only value is a constant addition.
 Addition addition_in_invoke(Inference& in, const Node& value) {
   if (!value.is(Kind::name)) return addition_of(value);
   const std::vector<const Node*> assigned = in.values_assigned(value.text);
