@@ -31,9 +31,10 @@ using syntax::Span;
 
 namespace {
 
-bool is_inclusive_range(const Node* node) {
+// Returns the form of `step` for a range as it is written, or an empty name if this is another expression.
+std::string_view step_for(const Node* node) {
   while (node && (node->is(Kind::block) || node->is(Kind::expr_stmt)) && node->size() == 1) node = node->kids[0];
-  return node && node->is(Kind::range) && node->number == 1;
+  return !node || !node->is(Kind::range) ? "" : node->number == 1 ? "_stepThrough" : "_stepUntil";
 }
 
 // Records the declared parameter types in the call of a native or a host operation, for the check of the typed core.
@@ -58,8 +59,9 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   if (def.name == "step" && def.context.module->is_library && args[0].node) {
     const std::vector<const Node*> written =
         args[0].node->is(Kind::name) ? values_assigned(args[0].node->text) : std::vector{args[0].node};
-    if (!written.empty() && std::ranges::all_of(written, is_inclusive_range))
-      return call_overloads(functions_named("_stepThrough", context, def.context.module, args), args, node, name_span);
+    const std::string_view form = written.empty() ? "" : step_for(written[0]);
+    if (!form.empty() && std::ranges::all_of(written, [&](const Node* each) { return step_for(each) == form; }))
+      return call_overloads(functions_named(form, context, def.context.module, args), args, node, name_span);
   }
   // Asking for the reader behind a stream does not use the stream up.
   if (const Var* var = code::only_asks_stream(def.native) && args[0].node && args[0].node->is(Kind::name)
