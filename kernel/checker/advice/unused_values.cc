@@ -107,16 +107,19 @@ void Inference::note_unused(const Node& statement, const Expr* value, bool is_la
   if (unused.unchanged && !writes && !calls_variable && !is_last) unused.has_purpose = false;  // `xs.sort()` in a `try`
 }
 
-// Of an `if` without `else` whose value is wanted. A function or cell that is run for what it does may end in one.
-void Inference::check_missing_else(const Node& node, std::size_t first_unused) {
-  if (unused_.size() == first_unused) return;
+// A cell, or a function without a declared result, may end in a statement that is only run for its effects.
+bool Inference::may_be_statement(const Node& node) const {
   const Node* body = instance.def      ? instance.def->body
                      : instance.lambda ? instance.lambda->node->kids.back()
                                        : context.root;
-  const bool is_used = declared_result_ || !body || !gives_value_of(node, *body);
+  return !declared_result_ && body && gives_value_of(node, *body);
+}
+
+// This is for an `if` without `else` in that place.
+void Inference::check_missing_else(const Node& node, std::size_t first_unused) {
   const auto lost = std::remove_if(
       unused_.begin() + static_cast<std::ptrdiff_t>(first_unused), unused_.end(), [&](const Unused& each) {
-        return gives_value_of(*each.node, node[1]) && (is_used || (!each.has_purpose && !may_act(each.value)));
+        return gives_value_of(*each.node, node[1]) && !each.has_purpose && !may_act(each.value);
       });
   if (lost == unused_.end()) return;
   unused_.erase(lost, unused_.end());

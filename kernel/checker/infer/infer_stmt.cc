@@ -67,12 +67,12 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
 Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
   Expr* test = condition(node[0]);
   bool has_else = static_cast<bool>(node[2]);
-  bool value_wanted = wanted && has_else;
+  bool value_wanted = wanted && (has_else || !may_be_statement(node));
   Flow before = flow_;
   assume(node[0], true);
   const std::size_t unused = unused_.size();
   Expr* then = infer(node[1], expected, value_wanted);
-  if (wanted && !has_else) check_missing_else(node, unused);
+  if (wanted && !value_wanted) check_missing_else(node, unused);
   Flow after_then = flow_;
   flow_ = before;
   assume(node[0], false);
