@@ -71,6 +71,21 @@ class Formats(Saving):
         self.assertEqual(self.saved("1..3", "o.txt"), "1\n2\n")
         self.assertEqual(self.saved('["a": 1]', "o.csv"), "key,value\na,1\n")
 
+    def test_strings_that_are_not_json_are_refused_under_its_name(self):
+        for name in "o.json", "o.jsonl", "o.json.gz":
+            for strings in '["a b"]', '["{}", "[x]"] | spread':
+                self.assert_fails(
+                    self.code(f'{strings} | host.save("{name}")'), "not JSON")
+        self.assertEqual(self.files(), [])
+        self.assertEqual(self.saved('["a b"]', "o.json", ', format: "json"'),
+                         '[\n"a b"\n]\n')
+        self.assertEqual(self.saved('["a b"]', "o.json", ', format: "lines"'),
+                         "a b\n")
+        document = json.dumps({"a": [-1, True, None, {}, "b"]}, indent=1)
+        self.write("in.json", document)
+        self.assertEqual(self.saved('files("in.json") | lines', "o.json"),
+                         document + "\n")
+
     def test_cells_keep_their_spelling(self):
         text = "a,b,c\n1.50,007,1E+03\n2.0,010,\n"
         self.write("t.csv", text)

@@ -1,6 +1,7 @@
 // The native functions behind `host.save`, `fs.save` and `withKeys` (share/m31/table_saving.m31).
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
 
 #include "kernel/base/utf8.h"
@@ -73,7 +74,10 @@ NativeStatus start_saving(NativeCall& call) {
     formats::RowEncoder encoder(format, guard, formats::RowKeys(std::move(names), call.types[2]->args[0]));
     if (field(is_map_field) != 0) encoder.name_entries();
     const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
-    return done(call, vm::make_handle(call.heap, new formats::Saver(name, is_in_mapper, std::move(encoder))));
+    auto* const saver = new formats::Saver(name, is_in_mapper, std::move(encoder));
+    saver->expects_json_lines = format == formats::SaveFormat::lines && vm::text_of(field(format_field)).empty() &&
+                                formats::is_json_format(formats::FileKind::of(path).format);
+    return done(call, vm::make_handle(call.heap, saver));
   } catch (const formats::UnsavableRow& refusal) {
     return call.raise(ErrorKind::value_error, name + ": " + refusal.reason);
   }
@@ -104,9 +108,21 @@ NativeStatus check_written_row(NativeCall& call) {
   return formats::is_array_of_objects(call.args[0]) ? call.raise(ErrorKind::value_error, array_as_row) : done(call, 0);
 }
 
+// The line may come from the middle of an indented document, so only its start can be checked.
+void check_line_of_json(std::string_view line) {
+  constexpr std::string_view starts[] = {"true", "false", "null", "NaN", "Infinity"};
+  line.remove_prefix(std::min(line.find_first_not_of(" \t\r\n{}[],:"), line.size()));
+  if (line.empty() || std::string_view("\"-0123456789").contains(line[0])) return;
+  if (std::ranges::any_of(starts, [&](std::string_view start) { return line.starts_with(start); })) return;
+  throw formats::UnsavableRow{R"(strings are saved as lines, but these are not JSON; pass `format: "json"` or )"
+                              R"(`format: "jsonl"` to encode them, or `format: "lines"` to keep them as they are)"};
+}
+
 // args: the saver, a row, and its key.
 NativeStatus save_row(NativeCall& call) {
+  const bool expects_json = words::native_object<formats::Saver>(call.args[0])->expects_json_lines;
   return change_saver(call, [&](formats::RowEncoder& encoder) {
+    if (expects_json) check_line_of_json(vm::text_of(call.args[1]));
     if (encoder.has_columns() && vm::is_boxed(call.types[1]) && formats::is_array_of_objects(call.args[1]))
       throw formats::UnsavableRow{array_as_row};
     encoder.add({call.types[1], call.args[1]}, {call.types[2], call.args[2]});

@@ -263,7 +263,7 @@ void RowEncoder::add(vm::Held declared, vm::Held key) {
   const std::size_t before = folder.size_bytes();
   if (part_.format == SaveFormat::lines) {
     write_line(declared, row, text);
-  } else if (part_.format == SaveFormat::json_lines || part_.format == SaveFormat::json) {
+  } else if (is_json_format(part_.format)) {
     write_json_row(declared, row, text);
   } else {
     find_cells(declared, row);

@@ -17,6 +17,9 @@ namespace m31::formats {
 enum class SaveFormat : std::uint8_t { lines, csv, tsv, json_lines, json, parquet, database, last = database };
 
 constexpr bool is_table_format(SaveFormat format) { return format == SaveFormat::csv || format == SaveFormat::tsv; }
+constexpr bool is_json_format(SaveFormat format) {
+  return format == SaveFormat::json || format == SaveFormat::json_lines;
+}
 constexpr bool has_column_types(SaveFormat format) { return format >= SaveFormat::parquet; }
 constexpr data::Table table_form_of(SaveFormat format) {
   return format == SaveFormat::tsv ? data::Table::tsv : data::Table::csv;

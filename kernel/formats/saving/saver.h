@@ -30,6 +30,7 @@ struct Saver final : words::NativeObject {
   const std::string name;  // Messages begin with it.
   const bool is_in_mapper;
   RowEncoder encoder;
+  bool expects_json_lines = false;  // Strings are written as they are, but the name of the file promises JSON.
   std::shared_ptr<dataflow::ExchangedSave> exchanged;  // Unless it is null, further rows go there in place of the host.
 };
 
