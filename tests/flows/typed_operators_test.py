@@ -123,6 +123,14 @@ class Csv(shell.ShellTest):
                     for a, b in itertools.product(NUMBERS, NUMBERS)] + [
             f"orNone({a} * {b})" for a in NUMBERS[:9] for b in NUMBERS[:9]])
 
+    def test_uses_of_a_chosen_cell(self):
+        chosen = [f"({a} ?? {b})" for a in NUMBERS[:7] for b in NUMBERS] + [
+            f"(if r.i > 3: {a} else: cell({b}) ?? r.f)"
+            for a in NUMBERS[:9] for b in NUMBERS]
+        self.check([form.replace("#", each) for each in chosen for form in [
+            "#", "# * r.f", "r.i + #", "# > 3", "# == r.m", "float(#)",
+            "(if r.f > 0: # else: cell(1))"]])
+
     def test_periods(self):
         self.check([form.replace("#", cell) for form in [
             "#.hour", "#.minute", "#.weekday", "#.date", "(#.date, #.hour)",

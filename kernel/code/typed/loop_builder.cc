@@ -215,11 +215,25 @@ LoopValue LoopBuilder::once_for_each(const CodedFields& fields, const Expr* expr
 }
 
 LoopValue LoopBuilder::choice(const Expr* condition, Piece then, Piece otherwise) {
-  // A cell is no such number, because its word lacks its spelling.
-  const auto kind_in = [](const Piece& side) {
-    const CellKind kind = side.value.form == LoopValue::Form::cell ? CellKind::other : kind_of(side.value);
+  const auto number_in = [](const Piece& side) {
+    const CellKind kind = kind_of(side.value);
     return kind == CellKind::integer || kind == CellKind::real ? kind : CellKind::other;
   };
+  // The word of a cell lacks its spelling, so the cell has to stay apart from the other side.
+  const auto kind_in = [&](const Piece& side) { return side.value.may_be_cell() ? CellKind::other : number_in(side); };
+  const bool has_cell = kind_in(then) != number_in(then) || kind_in(otherwise) != number_in(otherwise);
+  // The code of both sides is repeated for each use, which would be exponential if both were choices.
+  const bool is_small = !then.value.is_delayed(Op::if_) || !otherwise.value.is_delayed(Op::if_);
+  if (has_cell && is_small && then.value.is_fixed && otherwise.value.is_fixed) {
+    const LoopValue test = fixed(LoopValue::of(condition));
+    for (Piece* side : {&then, &otherwise}) side->statements.push_back(none());
+    add(if_else(code_of(test), block(then.statements), block(otherwise.statements)));
+    return {.form = LoopValue::Form::delayed,
+            .type = any_type(),
+            .expr = make(Op::if_, any_type()),
+            .kind = std::max(number_in(then), number_in(otherwise)),
+            .parts = {test, then.value, otherwise.value}};
+  }
   const CellKind kind = std::max(kind_in(then), kind_in(otherwise));
   if (kind == CellKind::other || !is_in_row_loop_)
     return LoopValue::of(
@@ -303,6 +317,12 @@ const Expr* LoopBuilder::words_of(const LoopValue& cell, CellKind kind) {
 LoopBuilder::Word LoopBuilder::word_of(const LoopValue& any, CellKind kind) {
   const types::Type* const type = is_float_word(kind) ? float_type() : int_type();
   if (any.form == LoopValue::Form::cell) return kept(make(Op::list_get, type, {words_of(any, kind), read(loop_.row)}));
+  if (any.is_delayed(Op::if_)) {
+    const auto side = [&](std::size_t part) {
+      return code_of(apart([&] { return LoopValue::of(use(word_of(any.parts[part], kind))); }));
+    };
+    return kept(if_else(code_of(any.parts[0]), side(1), side(2)));
+  }
   if (const CellKind own = kind_of(any); own == CellKind::integer || own == CellKind::real) {
     const Expr& atom = *any.unboxed().expr;
     const bool is_known =

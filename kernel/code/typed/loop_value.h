@@ -39,6 +39,7 @@ struct LoopValue {
   bool is_plain() const { return form == Form::plain; }
   bool is_delayed(core::Op op) const { return form == Form::delayed && expr->op == op; }
   bool has_word() const { return (form == Form::cell || form == Form::computed) && kind != CellKind::other; }
+  bool may_be_cell() const { return form == Form::cell || is_delayed(core::Op::if_); }
   bool has_fields() const { return is_delayed(core::Op::make_tuple) || is_delayed(core::Op::make_record); }
   const LoopValue& unboxed() const { return is_delayed(core::Op::box) ? parts[0] : *this; }
 };

@@ -187,7 +187,7 @@ KeyPart way_to_pass(const LoopBuilder& build, const LoopValue& part) {
   if (part.type->kind == TypeKind::string) return KeyPart::string;
   if (part.type->kind != TypeKind::any || kind == CellKind::date || kind == CellKind::time) return KeyPart::end;
   if (part.has_word() && is_text(kind)) return KeyPart::text;
-  if (kind != CellKind::integer) return KeyPart::boxed;
+  if (kind != CellKind::integer || part.is_delayed(Op::if_)) return KeyPart::boxed;
   const auto format = part.form == LoopValue::Form::cell ? build.layout().columns[part.index].int_format : 0;
   return format == 0 ? KeyPart::integer : format == data::plain_cell ? KeyPart::plain_integer : KeyPart::boxed;
 }
