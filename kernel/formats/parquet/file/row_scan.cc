@@ -155,7 +155,9 @@ auto RowScan::next() -> Step {
       return Step::end;
     }
     if (row_ == group_end_) begin_group();
-    std::size_t rows = std::min(group_end_ - row_, data::batch_rows_max);
+    // Rows that are decoded, but do not fit into the batch, have to be moved for the next one.
+    const std::size_t fitting_rows = usual_batch_bytes / sizeof(std::int64_t) / (leaves_.size() + 1) + 1;
+    std::size_t rows = std::min({group_end_ - row_, data::batch_rows_max, fitting_rows});
     if (const Step step = fill(std::span(leaves_).first(tested_count_), rows); step != Step::rows) return step;
     select_rows(rows);
     if (is_filtered_ && kept_count_ == 0) {
