@@ -651,7 +651,18 @@ class SmallForms(Tables):
                      "if t.z: 1 else: 2", "t.i > word", "t.f == nothing",
                      "(t.i > 0) + 1", "if t.i > 0: word else: t.price",
                      "if t.i > 0: t.price else: 0.0", "lag(t.f, 600) * 2",
-                     "lead(t.i, 3) - t.f", "(t.f - mean(t.f)) / stdev(t.i)"):
+                     "lead(t.i, 3) - t.f", "(t.f - mean(t.f)) / stdev(t.i)",
+                     "-t.f", "-t.i * 1.0", "abs(t.f * 0)", "abs(t.price)",
+                     "sqrt(t.z)", "sqrt(t.f)", "-(t.i > 0)", "t.f ?? t.price",
+                     "t.f ?? 0", "(t.f ?? 0) * 2", "(t.f ?? limit) + t.i",
+                     "lag(t.price) ?? word", "t.f ?? nothing ?? 1",
+                     "deltas(t.f)", "deltas(t.big)", "deltas(t.price)",
+                     "ewm(t.f, span: 5)", "ewm(t.f, span: 0)", "ewm(t.big, 2)",
+                     "interpolate(t.f)", "interpolate(lead(t.i, 3))",
+                     "interpolate(t.f * 1e306)", "max(t.f) - min(t.f)",
+                     "t.price / (max(t.price) - min(t.price) * limit)",
+                     "t.i - sqrt(2 * sum(t.z) + len(t.z))",
+                     "sum(t.z) / sum(t.price)", "t.z - min(t.price * -0.0)"):
             plain, packed = (
                 done for _, done in self.runs(
                     'limit, word, nothing = 2.5, "+", json("null")\n'

@@ -204,7 +204,7 @@ class StaysPacked(Session):
             stderr=subprocess.STDOUT))
         self.assertEqual(prompt.run('t = files("t.csv") | csv | typed'), "")
         self.assertNotIn("error", prompt.run("t"))
-        self.assertIn("warning", prompt.run("if False: t | sumBy(.aa)"))
+        self.assertIn("warning", prompt.run("if False: print(t | sumBy(.aa))"))
         self.assertIn("LimitExceeded", prompt.run("both = [t, t]"))
 
     def test_an_error_of_typed_names_a_line_that_a_mapper_has_read(self):

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "kernel/checker/calls/gap_passing.h"
+#include "kernel/checker/flows/group_uses.h"
+#include "kernel/checker/infer/visible_names.h"
 
 namespace m31::types {
 namespace {
@@ -13,14 +15,19 @@ using syntax::Node;
 // Each method returns false if the expression needs a step that does not exist.
 class ArithmeticSteps {
  public:
-  ArithmeticSteps(const NodeMaker& make, std::string_view row) : make_(make), row_(row) {}
+  ArithmeticSteps(Inference& in, const NodeMaker& make, std::string_view row) : in_(in), make_(make), row_(row) {}
 
   bool add_number(const Node& wrapped) {
-    constexpr std::string_view operators[] = {"+", "-", "*", "/", "<", "<=", ">", ">=", "==", "!=", "and", "or"};
+    constexpr std::string_view operators[] = {"+", "-", "*", "/", "<", "<=", ">", ">=", "==", "!=", "and", "or", "??"};
     const Node& node = without_block(wrapped);
     if (is_column(node)) return add("." + std::string(node.text));
     if (is_constant(node)) return add("=") && add(&node);
     if (node.is(Kind::unary) && node.text == "not") return add_number(node[0]) && add("not");
+    if (node.is(Kind::unary) && node.text == "-")
+      return add_number(*make_(Kind::int_lit)) && add_number(node[0]) && add("-");
+    if (const std::optional<CallStep> call = CallStep::of(node))
+      return (call->name == "abs" || call->name == "sqrt") && call->arguments.empty() &&
+             means_library_function(in_, call->name) && add_number(*call->input) && add(call->name);
     return node.is(Kind::binary) && std::ranges::contains(operators, node.text) && add_number(node[0]) &&
            add_number(node[1]) && add(node.text);
   }
@@ -31,8 +38,11 @@ class ArithmeticSteps {
     if (!node || node.is(Kind::none_lit)) return add("none");
     if (is_column(node)) return add(":" + std::string(node.text));
     if (node.is(Kind::if_)) return add_number(node[0]) && add_cell(node[1]) && add_cell(node[2]) && add("if");
+    if (chooses(node)) return add_cell(node[0]) && add_cell(node[1]) && add("else");
     return add_number(node) && add("cell");
   }
+
+  static bool chooses(const Node& node) { return node.is(Kind::if_) || (node.is(Kind::binary) && node.text == "??"); }
 
   NodeMaker::Nodes steps;
 
@@ -51,16 +61,18 @@ class ArithmeticSteps {
     return true;
   }
 
+  Inference& in_;
   const NodeMaker& make_;
   const std::string_view row_;
 };
 
 }  // namespace
 
-const Node* arithmetic_steps(Arena& arena, const Node& expression, std::string_view row) {
-  const NodeMaker make(arena, expression);
-  ArithmeticSteps all(make, row);
-  const bool is_known = without_block(expression).is(Kind::if_) ? all.add_cell(expression) : all.add_number(expression);
+const Node* arithmetic_steps(Inference& in, const Node& expression, std::string_view row) {
+  const NodeMaker make(in.checker.arena, expression);
+  ArithmeticSteps all(in, make, row);
+  const bool chooses = ArithmeticSteps::chooses(without_block(expression));
+  const bool is_known = chooses ? all.add_cell(expression) : all.add_number(expression);
   return is_known && all.steps.size() > 1 ? make(Kind::list, {}, all.steps) : nullptr;
 }
 

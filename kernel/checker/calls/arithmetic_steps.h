@@ -5,7 +5,9 @@
 
 namespace m31::types {
 
+class Inference;
+
 // Returns a list of the steps for an expression on the fields of `row`, or null if it needs others.
-const syntax::Node* arithmetic_steps(Arena& arena, const syntax::Node& expression, std::string_view row);
+const syntax::Node* arithmetic_steps(Inference& in, const syntax::Node& expression, std::string_view row);
 
 }  // namespace m31::types

@@ -454,7 +454,7 @@ class ColumnRewriter {
     if (maps_rows) of_row = reading_operands(expression, all = {}, true);
     const Node* const function = make.lambda({row_variable}, make.call(as_cell_name, {passing_gaps(in_, *of_row)}));
     NodeMaker::Nodes arguments{maps_rows ? &first : make(Kind::record, {}, all.columns), function};
-    if (const Node* const steps = maps_rows ? nullptr : arithmetic_steps(arena_, *of_row, row_variable))
+    if (const Node* const steps = maps_rows ? nullptr : arithmetic_steps(in_, *of_row, row_variable))
       arguments.push_back(steps);
     const Node* const call = make.call(maps_rows ? "map" : by_rows_name, arguments);
     return all.shared.empty() ? call : make.block(call, all.shared);

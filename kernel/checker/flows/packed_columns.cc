@@ -72,8 +72,19 @@ class PackedColumns {
                                     make_.lambda({parameter_}, &node)});
   }
 
-  // Returns the column that a chain of calls begins with, if its other arguments do not read the table.
-  const Node* only_input(const Node& node) {
+  static bool is_arithmetic(const Node& node) {
+    return node.is(Kind::binary) && node.text.size() == 1 && std::string_view("+-*/").contains(node.text);
+  }
+
+  // Returns the column that a chain of calls begins with, if its other arguments do not read the table. Several chains
+  // may be combined if they have the same column, as in `max(t.x) - min(t.x)`.
+  const Node* only_input(const Node& wrapped) {
+    const Node& node = without_block(wrapped);
+    if (is_arithmetic(node)) {
+      const Node *const left = only_input(node[0]), *const right = only_input(node[1]);
+      if (!uses_name(node[0], parameter_) || !uses_name(node[1], parameter_)) return left ? left : right;
+      return left && right && is_field(*left) && is_field(*right) && left->text == right->text ? left : nullptr;
+    }
     const std::optional<CallStep> step = CallStep::of(node);
     const auto reads_table = [&](const Node* argument) { return uses_name(*argument, parameter_); };
     if (!step || std::ranges::any_of(step->arguments, reads_table)) return nullptr;
@@ -82,7 +93,12 @@ class PackedColumns {
     return is_field(input) || is_by_rows(input) || (inner && !window_of(input, *inner).first.empty()) ? &input : inner;
   }
 
-  const Node* replaced(const Node& chain, const Node& input) {
+  const Node* replaced(const Node& wrapped, const Node& input) {
+    const Node& chain = without_block(wrapped);
+    if (is_arithmetic(chain))
+      return with_changed_kids(arena_, chain, [&](const Node& kid) {
+        return uses_name(kid, parameter_) ? replaced(kid, *only_input(kid)) : &kid;
+      });
     const std::optional<CallStep> step = &chain == &input ? std::nullopt : CallStep::of(chain);
     return step ? step->with(arena_, replaced(*step->input, input)) : make_.name(cells_name);
   }
@@ -99,10 +115,12 @@ class PackedColumns {
       return {};
     }
     const bool shifts = name == "lag" || name == "lead";
-    if (step->arguments.empty())
-      return {shifts || name == "cumulative" || name == "fill" || name == "rank" ? name : "", shifts ? 1 : 0};
-    const Node& argument = *step->arguments[0];
-    if (argument.is(Kind::int_lit) && (shifts || name == "movingSum" || name == "movingMean"))
+    constexpr std::string_view plain[] = {"cumulative", "deltas", "fill", "interpolate", "rank"};
+    if (step->arguments.empty()) return {shifts || std::ranges::contains(plain, name) ? name : "", shifts ? 1 : 0};
+    const Node& written = *step->arguments[0];
+    const Node& argument =
+        name == "ewm" && written.is(Kind::named_arg) && written.text == "span" ? written[0] : written;
+    if (argument.is(Kind::int_lit) && (shifts || name == "movingSum" || name == "movingMean" || name == "ewm"))
       return {name, argument.number};
     if (name == "rank" && argument.is(Kind::named_arg) && argument.text == "descending" &&
         argument[0].is(Kind::bool_lit))

@@ -76,12 +76,21 @@ struct NumberBlock {
     });
     return kind == Kind::boolean && right.kind == Kind::boolean;
   }
-  bool negate() {
-    combine(*this, [](double x, double) { return 1 - x; });
-    return kind == Kind::boolean;
+
+  bool apply(std::string_view function) {
+    const auto change = [this](auto operation) {
+      return combine(*this, [=](double x, double) { return operation(x); });
+    };
+    if ((function == "not") != (kind == Kind::boolean)) return false;
+    if (function == "not") return change([](double x) { return 1 - x; });
+    if (function == "abs") return change([](double x) { return x < 0 ? -x : x; });
+    kind = Kind::real;
+    return change([](double x) { return x < 0 ? HUGE_VAL : std::sqrt(x); });
   }
 
   bool apply(std::string_view sign, const NumberBlock& right) {
+    if (sign == "??")
+      return kind == right.kind && combine(right, [](double x, double y) { return std::isnan(x) ? y : x; });
     if (sign == "and" || sign == "or") return connect(right, sign == "or" ? 1 : 0);
     if (kind == Kind::boolean || right.kind == Kind::boolean) return false;
     if (sign == "<") return compare(right, std::less());
@@ -179,7 +188,8 @@ class NumberColumn {
 };
 
 // Computes an expression in postfix order (kernel/checker/calls/arithmetic_steps.h). The steps ".name", "=" before a
-// constant, and the operators work on numbers. The steps ":name", "none", "cell" and "if" make cells of the result.
+// constant, and the operators work on numbers. The steps ":name", "none", "cell", "if" and "else" make cells of the
+// result.
 class ColumnComputation {
  public:
   ColumnComputation(const vm::ColumnTable& table, std::span<const Slot> steps)
@@ -224,8 +234,9 @@ class ColumnComputation {
       return constant.read(types::basic(types::TypeKind::any), steps_[next_step_++]) && constant.form.format == 0 &&
              numbers_[number_count_++].read(constant);
     }
-    if (step == "not") return numbers_[number_count_ - 1].negate();
+    if (step == "not" || step == "abs" || step == "sqrt") return numbers_[number_count_ - 1].apply(step);
     if (step == "if") return choose();
+    if (step == "else") return fill_gaps();
     if (step == "none") {
       cells_[cell_count_].words.fill(0);
       cells_[cell_count_++].forms.fill(number_of(CellForm()));
@@ -293,6 +304,21 @@ class ColumnComputation {
       chosen.forms[i] = (chosen.forms[i] & if_true) | (otherwise.forms[i] & if_false) | (gap & ~(if_true | if_false));
     }
     return condition.kind == Kind::boolean;
+  }
+
+  // This is `??`. Whether a word such as NA is a gap is left to the function for one row.
+  bool fill_gaps() {
+    const CellBlock& __restrict otherwise = cells_[--cell_count_];
+    CellBlock& __restrict chosen = cells_[cell_count_ - 1];
+    const auto gap = static_cast<std::uint16_t>(std::ranges::find(result.forms, CellForm()) - result.forms.begin());
+    for (std::size_t i = 0; i < block_rows; ++i) {
+      const bool is_gap = chosen.forms[i] == gap;
+      chosen.words[i] = is_gap ? otherwise.words[i] : chosen.words[i];
+      chosen.forms[i] = is_gap ? otherwise.forms[i] : chosen.forms[i];
+    }
+    return std::ranges::none_of(result.forms, [](CellForm form) {
+      return form != CellForm() && (form.kind == Kind::none || form.is_missing_number());
+    });
   }
 
   void write_block() {

@@ -2,6 +2,8 @@
 // only accept tidy columns, whose cells all have one kind or are missing. For any other they return an empty result,
 // and the rules for ordinary lists decide.
 #include <bit>
+#include <cmath>
+#include <optional>
 #include <queue>
 #include <ranges>
 
@@ -320,10 +322,33 @@ NativeStatus profile_cells(NativeCall& call) {
   return done(call, list_of_numbers(call.heap, facts.size(), [&](std::size_t i) { return facts[i]; }));
 }
 
+// Returns the rows of the extremes of a column of finite Floats, without making its cells.
+std::optional<std::array<std::size_t, 2>> extremes_of_floats(const ColumnTable& cells) {
+  const vm::CellStore& store = *cells.columns[0].values;
+  const auto is_float = [](CellForm form) {
+    return form.kind == CellForm::Kind::real && !form.has_note && !form.is_unordered();
+  };
+  bool are_finite = cells.row_count > 0 && std::ranges::all_of(store.forms, is_float);
+  if (!are_finite) return std::nullopt;
+  std::array<std::size_t, 2> rows{};
+  double low = HUGE_VAL, high = -HUGE_VAL;
+  for_each_value(cells, 0, [&, words = store.words.begin()](std::size_t row, std::uint32_t value) {
+    const double x = value == vm::no_row ? NAN : vm::float_of(words[value]);
+    if (x >= low && x <= high) [[likely]]
+      return;
+    are_finite &= std::isfinite(x);
+    if (x < low) low = x, rows[0] = row;
+    if (x > high) high = x, rows[1] = row;
+  });
+  return are_finite ? std::optional(rows) : std::nullopt;
+}
+
 // args: the keys. Returns the rows of the least and the greatest, unless they are strings.
 NativeStatus extremes_of_keys(NativeCall& call) {
   const ColumnTable* const cells = lone_column_in(call.args[0]);
   if (!cells || tidy_kind_of(*cells->columns[0].values) == CellForm::Kind::text) return no_numbers(call);
+  if (const auto rows = extremes_of_floats(*cells))
+    return done(call, list_of_numbers(call.heap, rows->size(), [&](std::size_t i) { return (*rows)[i]; }));
   const Extremes found(*cells);
   return done(call, list_of_numbers(call.heap, found.is_valid ? 2 : 0,
                                     [&](std::size_t i) { return i == 0 ? found.least : found.greatest; }));

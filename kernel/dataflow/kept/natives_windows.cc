@@ -1,6 +1,7 @@
 // The native functions behind `columns`, `columnsBy` and `unpivot` on packed lists (share/m31/kept_columns.m31). The
 // functions for ordinary lists are their specification.
 #include <algorithm>
+#include <cmath>
 #include <ranges>
 
 #include "kernel/dataflow/kept/packed_arguments.h"
@@ -98,6 +99,35 @@ class Window {
     return column_of(std::move(store));
   }
 
+  // This and the next one compute as `ewm` and `interpolate` in share/m31/table_series.m31 do.
+  Result weighted_means(std::int64_t span) const {
+    if (span < 1) return std::nullopt;
+    const double decay = 1.0 - 2.0 / (static_cast<double>(span) + 1.0);
+    return with_changed_floats([decay](std::span<Slot> group) {
+      double mean = NAN, weight = 0;
+      for (Slot& word : group) {
+        weight *= decay;
+        if (const double x = vm::float_of(word); !std::isnan(x)) {
+          mean = weight == 0 || mean == x ? x : (weight * mean + x) / (weight + 1);
+          weight += 1;
+        }
+        word = vm::slot_of_float(mean);
+      }
+    });
+  }
+
+  Result interpolated() const {
+    return with_changed_floats([](std::span<Slot> group) {
+      for (std::size_t a = 0, b = 1; b < group.size(); ++b) {
+        const double low = vm::float_of(group[a]), high = vm::float_of(group[b]), width = static_cast<double>(b - a);
+        if (std::isnan(high)) continue;
+        for (std::size_t i = a + 1; i < b; ++i)
+          group[i] = vm::slot_of_float(low == high ? low : low + (high - low) * (static_cast<double>(i - a) / width));
+        a = b;
+      }
+    });
+  }
+
   Result ranks(bool is_descending, vm::Fibril& fibril) const {
     if (!has_only([](CellForm form) { return is_plain_number(form) || form.kind == CellForm::Kind::date; }))
       return std::nullopt;
@@ -161,6 +191,30 @@ class Window {
     return numbers;
   }
 
+  // `change` gets the Floats of each group, with NaN for a gap. They are too small to overflow into another NaN.
+  Result with_changed_floats(auto change) const {
+    constexpr double largest = 1e250;
+    if (!has_only(is_plain_number)) return std::nullopt;
+    vm::CellStore store;
+    const std::span words(extend_store(store, {CellForm::Kind::real}, cells_.row_count), cells_.row_count);
+    bool are_small = true;
+    for_each_cell([&](std::size_t row, bool, const FlatCell& cell) {
+      const bool is_gap = cell.form.kind == CellForm::Kind::none;
+      words[row] = vm::slot_of_float(is_gap ? NAN : cell.number());
+      are_small &= is_gap || std::abs(cell.number()) < largest;
+    });
+    if (!are_small) return std::nullopt;
+    for (const auto [from, to] : groups()) change(words.subspan(from, to - from));
+    const auto is_gap = [](Slot word) { return std::isnan(vm::float_of(word)); };
+    if (std::ranges::any_of(words, is_gap)) {
+      store.forms.emplace_back();
+      store.form_numbers = GrowingArray<std::uint16_t>(words.size());
+      std::ranges::transform(words, store.form_numbers.begin(), is_gap);
+      std::ranges::replace_if(words, is_gap, 0);
+    }
+    return column_of(std::move(store));
+  }
+
   // Short decimals are whole numbers of their last place, so a window can subtract those that leave it.
   Result moving_decimals(const Numbers& numbers, std::size_t size, bool wants_mean) const {
     using enum CellForm::Kind;
@@ -218,6 +272,8 @@ NativeStatus apply_window(NativeCall& call) {
           : function == "lead"             ? window.shifted(-count)
           : function == "fill"             ? window.filled()
           : function == "cumulative"       ? window.totals()
+          : function == "ewm"              ? window.weighted_means(count)
+          : function == "interpolate"      ? window.interpolated()
           : function == "rank"             ? window.ranks(count != 0, call.fibril)
           : function.starts_with("moving") ? window.moving(count, function == "movingMean")
                                            : std::nullopt;
