@@ -130,6 +130,24 @@ void numbers_first(std::vector<Choice>& choices) {
   std::stable_partition(texts, choices.end(), [](const Choice& each) { return wants(each, true) && !wants(each, false); });
 }
 
+// Returns whether it is the same type, except that it may have Ints in the place of Floats.
+bool is_as_exact(const Type* type, const Type* other) {
+  if (type == other || !type || !other) return type == other;
+  if (type->kind == TypeKind::int_) return other->kind == TypeKind::float_;
+  return type->kind == other->kind && type->decl == other->decl && !type->args.empty() &&
+         std::ranges::equal(type->args, other->args, is_as_exact);
+}
+
+// An Int also fits a Float, which may lose its last digits.
+void ints_first(std::vector<Choice>& choices) {
+  for (auto each = choices.begin(); each != choices.end(); ++each) {
+    const auto is_wider = [&](const Choice& other) {
+      return other.wanted != each->wanted && std::ranges::equal(each->wanted, other.wanted, is_as_exact);
+    };
+    std::rotate(std::find_if(choices.begin(), each, is_wider), each, each + 1);
+  }
+}
+
 void make_lenient(const Expr* test) {
   if (test->op == Op::native) const_cast<Expr*>(test)->text = "any.fitsLeniently";
   else for (const Expr* kid : test->kids) make_lenient(kid);
@@ -206,6 +224,7 @@ Expr* Inference::any_call(const Callable& callable, std::vector<Arg>& args, cons
     if (!choice.test) break;
   }
   numbers_first(choices);
+  ints_first(choices);
   if (!how.otherwise || how.library_only) fit_leniently(choices);
   if (!how.otherwise || how.library_only) fit_as_numbers(choices);
   if (choices.empty()) {
