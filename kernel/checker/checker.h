@@ -86,6 +86,7 @@ struct Instance {
   bool is_probe = false;                   // It is checked only to find the unknown parts of its parameters' types.
   const Type* in_hint = nullptr;
   std::set<std::pair<const syntax::Node*, std::string>> unsettled;   // the head of a loop, and a place that a call in it changes
+  std::set<const syntax::Node*> ifs_with_values;                     // They end it and have no `else`, but are no statements.
   // of the last round
   std::vector<syntax::Diagnostic> diagnostics;
   std::map<std::size_t, const Type*> wider_arguments;   // It needs these types for its untyped `var` parameters.

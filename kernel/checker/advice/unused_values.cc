@@ -38,6 +38,10 @@ bool is_effect_free(const Node& node) {
   }
 }
 
+bool is_of_library(const core::FnInstance& function) {
+  return function.source && function.source->name().starts_with("m31/");
+}
+
 // May running it do more than give a value? A program's own `raise` and `assert` count: it may be called to check.
 bool may_act(const Expr* value) {
   std::vector<std::pair<const Expr*, bool>> open{{value, false}};  // and whether it is the library's
@@ -53,7 +57,7 @@ bool may_act(const Expr* value) {
     if (names_stream) return true;
     for (const Expr* kid : expr->kids) open.emplace_back(kid, is_library);
     if (const core::FnInstance* callee = expr->callee; callee && seen.insert(callee).second)
-      open.emplace_back(callee->body, callee->source && callee->source->name().starts_with("m31/"));
+      open.emplace_back(callee->body, is_of_library(*callee));
   }
   return false;
 }
@@ -83,6 +87,29 @@ bool gives_value_of(const Node& part, const Node& whole) {
   }
 }
 
+// Returns whether `part` is assigned, passed or combined with other values somewhere in `whole`.
+bool is_operand(const Node& part, const Node& whole) {
+  constexpr Kind users[] = {Kind::assign, Kind::typed_assign, Kind::call,          Kind::method_call,  Kind::named_arg,
+                            Kind::member, Kind::safe_member,  Kind::interpolation, Kind::record_field, Kind::binary};
+  if (whole.is(Kind::pipe) && whole.kids[0] == &part) return true;
+  return std::ranges::any_of(whole.kids, [&](const Node* kid) {
+    return kid == &part ? std::ranges::contains(users, whole.kind) : is_operand(part, *kid);
+  });
+}
+
+// Returns whether code ends in a branch whose value is discarded. The None that replaces it has the span of its block.
+bool drops_value(const Expr* code, bool is_in_branch) {
+  if (code && code->op == Op::if_) return drops_value(code->kids[1], true) || drops_value(code->kids[2], true);
+  if (!code || code->op != Op::block || code->kids.empty()) return false;
+  const Expr* const last = code->kids.back();
+  return last->op == Op::none ? is_in_branch && code->kids.size() > 1 && last->span.begin == code->span.begin
+                              : drops_value(last, is_in_branch);
+}
+
+const Node* body_of(const Instance& instance, const Context& context) {
+  return instance.def ? instance.def->body : instance.lambda ? instance.lambda->node->kids.back() : context.root;
+}
+
 // The variable that a chain of calls begins with: xs of `xs.sort()`, `xs | sort | uniq` and `sort(xs)`. Null: none.
 const Node* first_operand(const Node& call) {
   const Node* at = &call;
@@ -109,23 +136,30 @@ void Inference::note_unused(const Node& statement, const Expr* value, bool is_la
 
 // A cell, or a function without a declared result, may end in a statement that is only run for its effects.
 bool Inference::may_be_statement(const Node& node) const {
-  const Node* body = instance.def      ? instance.def->body
-                     : instance.lambda ? instance.lambda->node->kids.back()
-                                       : context.root;
-  return !declared_result_ && body && gives_value_of(node, *body);
+  return !declared_result_ && body_of(instance, context) && gives_value_of(node, *body_of(instance, context));
 }
 
-// This is for an `if` without `else` in that place.
+// An `if` without `else` in that place has been checked as a statement. The next round gives it a value if its branch
+// has no other purpose, or if it ends a lambda.
 void Inference::check_missing_else(const Node& node, std::size_t first_unused) {
-  const auto lost = std::remove_if(
-      unused_.begin() + static_cast<std::ptrdiff_t>(first_unused), unused_.end(), [&](const Unused& each) {
-        return gives_value_of(*each.node, node[1]) && !each.has_purpose && !may_act(each.value);
-      });
-  if (lost == unused_.end()) return;
-  unused_.erase(lost, unused_.end());
-  reporter.warn({node.span.begin, node[0].span.end},
-                "this `if` has no `else`, so its value is None even when the condition is true",
-                "add `else: ..`, or `else: None` if there is no other value");
+  const auto is_meant = [&](const Unused& each) {
+    return gives_value_of(*each.node, node[1]) &&
+           (instance.lambda ? each.value->op != Op::spawn : !each.has_purpose && !may_act(each.value));
+  };
+  if (std::ranges::any_of(std::span(unused_).subspan(first_unused), is_meant))
+    learned |= instance.ifs_with_values.insert(&node).second;
+}
+
+// Otherwise it stays a statement, and whoever uses the result of its function expects something else than None.
+void Inference::check_use_of_result(const Node& call, const Expr* value) {
+  while (value->op == Op::block && !value->kids.empty()) value = value->kids.back();
+  const bool is_call = call.is(Kind::call) || call.is(Kind::method_call) || call.is(Kind::pipe);
+  if (!is_call || value->op != Op::call || !reporter.is_users_text() || checker.environment.is_stored) return;
+  const core::FnInstance& callee = *value->callee;
+  const Node* const body = body_of(instance, context);
+  if (is_of_library(callee) || !drops_value(callee.body, false) || !body || !is_operand(call, *body)) return;
+  reporter.error(call.span, fmt::format("`{}` has no result, because it ends in an `if` without `else`", callee.name),
+                 "add `else: None` to that `if`, or declare the result, as in `-> String?`");
 }
 
 void Inference::check_unused_values() {

@@ -41,6 +41,7 @@ Expr* Inference::infer(const Node& node, const Type* expected, bool wanted) {
     if (leaves != evaluated_.end()) value = block_of({evaluated_.begin() + static_cast<std::ptrdiff_t>(mark), leaves + 1}, node.span);
   }
   if (checker.vars.is_too_large(value->type)) value = too_large_type(node.span);
+  if (wanted && value->type->kind == TypeKind::none) check_use_of_result(node, value);
   value = with_element_types(node, value);
   if (!space_filters_.empty()) narrow_spaces(node, *value);
   evaluated_.resize(mark);

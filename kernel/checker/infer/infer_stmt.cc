@@ -67,12 +67,17 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
 Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
   Expr* test = condition(node[0]);
   bool has_else = static_cast<bool>(node[2]);
-  bool value_wanted = wanted && (has_else || !may_be_statement(node));
+  const bool is_last = wanted && !has_else && may_be_statement(node);
+  bool value_wanted = wanted && (!is_last || instance.ifs_with_values.contains(&node));
   Flow before = flow_;
   assume(node[0], true);
   const std::size_t unused = unused_.size();
   Expr* then = infer(node[1], expected, value_wanted);
-  if (wanted && !value_wanted) check_missing_else(node, unused);
+  if (is_last && !value_wanted) check_missing_else(node, unused);
+  if (is_last && value_wanted) then = raising_ignored_failure(*this, node[1], then);
+  if (const TypeKind kind = vars.resolve(then->type)->kind;
+      node[2].is(Kind::if_) && kind != TypeKind::none && kind != TypeKind::never && reporter.is_users_text())
+    instance.ifs_with_values.insert(&node[2]);
   Flow after_then = flow_;
   flow_ = before;
   assume(node[0], false);

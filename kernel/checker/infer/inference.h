@@ -204,6 +204,7 @@ class Inference {
   void note_unused(const Node& statement, const Expr* value, bool is_last, bool writes);
   bool may_be_statement(const Node& node) const;
   void check_missing_else(const Node& node, std::size_t first_unused);
+  void check_use_of_result(const Node& call, const Expr* value);
   void check_unused_values();
 
   // ---- unseen_writes.cc
