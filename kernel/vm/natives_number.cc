@@ -4,32 +4,41 @@
 #include <limits>
 
 #include "kernel/base/roots.h"
-#include "kernel/vm/native.h"
+#include "kernel/vm/fast_paths.h"
 
 namespace m31::vm {
 namespace {
 
-NativeStatus to_int(NativeCall& call, double value) {
-  if (!(value >= -0x1p63 && value < 0x1p63)) return call.raise(ErrorKind::overflow, "the number does not fit in an Int");
-  return done(call, static_cast<Slot>(static_cast<std::int64_t>(value)));
+template <double (*f)(double)>
+constexpr NativeEntry real(std::string_view name) {
+  return quick_entry<+[](Slot x, Slot) { return slot_of_float(f(float_of(x))); }>(name);
+}
+template <double (*f)(double, double)>
+constexpr NativeEntry real_pair(std::string_view name) {
+  return quick_entry<+[](Slot x, Slot y) { return slot_of_float(f(float_of(x), float_of(y))); }>(name);
 }
 
 template <double (*f)(double)>
-NativeStatus real(NativeCall& call) {
-  return done(call, slot_of_float(f(float_of(call.args[0]))));
+std::int64_t fast_whole(Stepper&, Slot& result, Slot x, Slot, Slot) noexcept {
+  const double value = f(float_of(x));
+  if (!(value >= -0x1p63 && value < 0x1p63)) return 0;
+  result = static_cast<Slot>(static_cast<std::int64_t>(value));
+  return 1;
 }
 template <double (*f)(double)>
-NativeStatus whole(NativeCall& call) {
-  return to_int(call, f(float_of(call.args[0])));
+constexpr NativeEntry whole(std::string_view name) {
+  constexpr NativeFunction native = [](NativeCall& call) {
+    Stepper stepper{&call.fibril};
+    Slot result = 0;
+    return fast_whole<f>(stepper, result, call.args[0], 0, 0) != 0
+               ? done(call, result)
+               : call.raise(ErrorKind::overflow, "the number does not fit in an Int");
+  };
+  return {.name = name, .function = native, .fast_path = for_all_types<fast_whole<f>>};
 }
 
-NativeStatus float_int(NativeCall& call) {
-  return done(call, slot_of_float(static_cast<double>(static_cast<std::int64_t>(call.args[0]))));
-}
-NativeStatus arc_tangent(NativeCall& call) {
-  return done(call, slot_of_float(std::atan2(float_of(call.args[0]), float_of(call.args[1]))));
-}
-
+Slot float_int(Slot x, Slot) { return slot_of_float(static_cast<double>(static_cast<std::int64_t>(x))); }
+double arc_tangent(double y, double x) { return std::atan2(y, x); }
 double truncate(double x) { return std::trunc(x); }
 double down(double x) { return std::floor(x); }
 double up(double x) { return std::ceil(x); }
@@ -40,11 +49,6 @@ double logarithm(double x) { return std::log(x); }
 double sine(double x) { return std::sin(x); }
 double cosine(double x) { return std::cos(x); }
 double tangent(double x) { return std::tan(x); }
-
-template <double (*f)(double, double)>
-NativeStatus real_pair(NativeCall& call) {
-  return done(call, slot_of_float(f(float_of(call.args[0]), float_of(call.args[1]))));
-}
 double logarithm2(double x) { return std::log2(x); }
 double logarithm10(double x) { return std::log10(x); }
 double arc_sine(double x) { return std::asin(x); }
@@ -57,28 +61,28 @@ double hyperbolic_tangent(double x) { return std::tanh(x); }
 NativeStatus ones(NativeCall& call) { return done(call, static_cast<Slot>(std::popcount(call.args[0]))); }
 
 constexpr NativeEntry number_entries[] = {
-    {"float.int", float_int},
-    {"trunc.float", whole<truncate>},
-    {"floor.float", whole<down>},
-    {"ceil.float", whole<up>},
-    {"round.float", whole<nearest>},
-    {"sqrt.float", real<root>},
-    {"exp.float", real<power_of_e>},
-    {"log.float", real<logarithm>},
-    {"sin.float", real<sine>},
-    {"cos.float", real<cosine>},
-    {"tan.float", real<tangent>},
-    {"atan2.float", arc_tangent},
-    {"log2.float", real<logarithm2>},
-    {"log10.float", real<logarithm10>},
-    {"cbrt.float", real<cube_root>},
-    {"asin.float", real<arc_sine>},
-    {"acos.float", real<arc_cosine>},
-    {"atan.float", real<arc_tangent_of>},
-    {"sinh.float", real<hyperbolic_sine>},
-    {"cosh.float", real<hyperbolic_cosine>},
-    {"tanh.float", real<hyperbolic_tangent>},
-    {"hypot.float", real_pair<hypotenuse>},
+    quick_entry<float_int>("float.int"),
+    whole<truncate>("trunc.float"),
+    whole<down>("floor.float"),
+    whole<up>("ceil.float"),
+    whole<nearest>("round.float"),
+    real<root>("sqrt.float"),
+    real<power_of_e>("exp.float"),
+    real<logarithm>("log.float"),
+    real<sine>("sin.float"),
+    real<cosine>("cos.float"),
+    real<tangent>("tan.float"),
+    real_pair<arc_tangent>("atan2.float"),
+    real<logarithm2>("log2.float"),
+    real<logarithm10>("log10.float"),
+    real<cube_root>("cbrt.float"),
+    real<arc_sine>("asin.float"),
+    real<arc_cosine>("acos.float"),
+    real<arc_tangent_of>("atan.float"),
+    real<hyperbolic_sine>("sinh.float"),
+    real<hyperbolic_cosine>("cosh.float"),
+    real<hyperbolic_tangent>("tanh.float"),
+    real_pair<hypotenuse>("hypot.float"),
     {"popcount.int", ones},
 };
 

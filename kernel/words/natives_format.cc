@@ -5,6 +5,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/decimal.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -26,6 +27,12 @@ NativeStatus to_places(NativeCall& call) {
     return call.raise(ErrorKind::value_error, std::string(is_text ? "fixed" : "round") + " requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
   const double x = printed_float(call.args[0]);
   return is_text ? text(call, data::with_places(x, digits)) : done(call, vm::slot_of_float(data::rounded_to_places(x, digits)));
+}
+
+std::int64_t fast_to_places(vm::Stepper&, Slot& result, Slot x, Slot digits, Slot) noexcept {
+  if (digits > digits_max) return 0;
+  result = vm::slot_of_float(data::rounded_to_places(printed_float(x), digits));
+  return 1;
 }
 
 // args: number, significant digits after the first.
@@ -66,7 +73,7 @@ NativeStatus parse_base(NativeCall& call) {
 
 constexpr vm::NativeEntry format_entries[] = {
     {"fixed.float", to_places<true>},
-    {"round.places", to_places<false>},
+    {.name = "round.places", .function = to_places<false>, .fast_path = vm::for_all_types<fast_to_places>},
     {"scientific.float", scientific},
     {"base.int", in_base},
     {"parse.base", parse_base},

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "kernel/base/utf8.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/slice_list.h"
@@ -29,6 +30,11 @@ NativeStatus made(NativeCall& call, std::string_view text) {
 
 // ---------------------------------------------------------------------------------------------- asking
 NativeStatus len_string(NativeCall& call) { return done(call, code_points(call.args[0])); }
+std::int64_t fast_len_string(vm::Stepper&, Slot& result, Slot string, Slot, Slot) noexcept {
+  if (!ascii(string)) return 0;
+  result = vm::text_of(string).size();
+  return 1;
+}
 NativeStatus len_bytes(NativeCall& call) { return done(call, text_at(call, 0).size()); }
 NativeStatus contains_string(NativeCall& call) {
   spent(call, text_at(call, 0).size() / 8);
@@ -294,7 +300,7 @@ NativeStatus parse_int(NativeCall& call) {
 NativeStatus parse_float(NativeCall& call) { return parse_number<double>(call, "Float", vm::slot_of_float); }
 
 constexpr vm::NativeEntry string_entries[] = {
-    {"len.string", len_string},
+    {.name = "len.string", .function = len_string, .fast_path = vm::for_all_types<fast_len_string>},
     {"len.bytes", len_bytes},
     {"contains.string", contains_string},
     {"startsWith.string", starts_with},
