@@ -118,6 +118,12 @@ class Csv(shell.ShellTest):
             "len(#)", "#.year()", "#.minute()", '# in ["ab", "7"]',
             "# in [1, 3]"] for cell in CELLS])
 
+    def test_functions_of_numbers(self):
+        self.check([form.replace("#", x) for x in NUMBERS[:9] for form in [
+            "abs(#)", "abs(#) * r.i", "sign(#)", "floor(#)", "ceil(#)",
+            "toInt(#)", "round(#, 1)", "round(#, r.i)", "sqrt(#)", "log(#)",
+            "max(#, 0)", "min(#, 2.5) + 1", "clamp(#, 0, 3)", "pow(#, 2)"]])
+
     def test_choices(self):
         self.check([f"(if r.i > 3: cell({a}) else: cell({b}))"
                     for a, b in itertools.product(NUMBERS, NUMBERS)] + [

@@ -33,11 +33,13 @@ constexpr WordOperator word_operators[] = {{"==", Prim::int_eq, Prim::float_eq},
                                            {"//", Prim::int_floordiv, Prim::float_floordiv},
                                            {"%", Prim::int_mod, Prim::float_mod}};
 
-struct TextTest {
+struct TextFunction {
   std::string_view of_string, of_word;
 };
-constexpr TextTest text_tests[] = {
-    {"contains.string", "word.isIn"}, {"startsWith.string", "word.isPrefix"}, {"endsWith.string", "word.isSuffix"}};
+constexpr TextFunction text_functions[] = {{"len.string", "word.length"},
+                                           {"contains.string", "word.isIn"},
+                                           {"startsWith.string", "word.isPrefix"},
+                                           {"endsWith.string", "word.isSuffix"}};
 
 const Expr* apply_to_words(LoopBuilder& build, std::string_view name, const types::Type* result, const Expr* a,
                            const Expr* b) {
@@ -259,8 +261,11 @@ std::optional<LoopValue> replace_fits(const LoopOperation& operation) {
   if (!any.has_word()) return std::nullopt;
   const CellKind own = is_text(any.kind) && operation.original.text != "any.fitsLeniently" ? CellKind::text : any.kind;
   if (const auto kind = kind_for(type, own)) return answer_for_usual(operation, *kind, true);
-  const bool is_other_moment = data::is_moment(type) && own != CellKind::text;
-  return is_other_moment ? std::optional(answer_for_usual(operation, own, false)) : std::nullopt;
+  if (own == CellKind::integer && type->kind == TypeKind::float_)
+    return answer_for_usual(operation, CellKind::number, true);
+  const bool is_other =
+      data::is_moment(type) ? own != CellKind::text : own == CellKind::real && type->kind == TypeKind::int_;
+  return is_other ? std::optional(answer_for_usual(operation, own, false)) : std::nullopt;
 }
 
 }  // namespace
@@ -269,24 +274,29 @@ const Expr* equal_cells(LoopBuilder& build, const LoopValue& a, const LoopValue&
   return compared(build, "==", a, b, ordinary);
 }
 
-bool is_test_of_text(const Expr& expr) {
-  return expr.op == Op::native && std::ranges::contains(text_tests, expr.text, &TextTest::of_string) &&
+bool only_reads_text(const Expr& expr) {
+  return expr.op == Op::native && std::ranges::contains(text_functions, expr.text, &TextFunction::of_string) &&
          expr.kids[0]->op == Op::cast;
 }
 
-LoopValue replace_test_of_text(const LoopOperation& operation) {
+LoopValue replace_reading_of_text(const LoopOperation& operation) {
   LoopBuilder& build = operation.build;
-  const LoopValue &any = operation.operands[0], &part = operation.operands[1];
-  const Expr* const ordinary = build.like(
-      operation.original, {build.like(*operation.original.kids[0], {build.code_of(any)}), build.code_of(part)});
+  const LoopValue& any = operation.operands[0];
+  ExprBuilder::Kids of_string{build.like(*operation.original.kids[0], {build.code_of(any)})}, of_word;
+  for (const LoopValue& part : operation.operands.subspan(1)) {
+    of_string.push_back(build.code_of(part));
+    of_word.push_back(build.code_of(part));
+  }
+  const Expr* const ordinary = build.like(operation.original, of_string);
   if (!any.has_word() || !is_text(any.kind)) return LoopValue::of(ordinary);
   const Word word = build.word_of(any, CellKind::text);
-  const Expr* const found =
-      build.native(std::ranges::find(text_tests, operation.original.text, &TextTest::of_string)->of_word,
-                   LoopBuilder::int_type(), {build.code_of(part), build.use(word)});
-  return LoopValue::of(build.if_else(build.are_usual({word}),
-                                     apply_to_words(build, "!=", LoopBuilder::bool_type(), found, build.integer(0)),
-                                     ordinary));
+  of_word.push_back(build.use(word));
+  const Expr* found =
+      build.native(std::ranges::find(text_functions, operation.original.text, &TextFunction::of_string)->of_word,
+                   LoopBuilder::int_type(), of_word);
+  if (ordinary->type == LoopBuilder::bool_type())
+    found = apply_to_words(build, "!=", ordinary->type, found, build.integer(0));
+  return LoopValue::of(build.if_else(build.are_usual({word}), found, ordinary));
 }
 
 Replacement cell_replacement(const Expr& expr) {

@@ -13,6 +13,25 @@ using core::Op;
 using core::Prim;
 using types::TypeKind;
 
+namespace {
+
+// Returns the value that a condition has if all words are usual, unless it depends on more than that.
+std::optional<bool> usual_answer(const Expr& test) {
+  if (test.op == Op::boolean) return test.integer != 0;
+  if (test.op == Op::block) return usual_answer(*test.kids.back());
+  if (test.op == Op::if_)
+    return usual_answer(*test.kids[0]).and_then([&](bool holds) { return usual_answer(*test.kids[holds ? 1 : 2]); });
+  if (test.op != Op::prim || test.kids.size() != 2) return std::nullopt;
+  const Expr &word = *test.kids[0], &other = *test.kids[1];
+  const bool tests_word = static_cast<Prim>(test.index) == Prim::float_eq
+                              ? word.op == Op::local && other.op == Op::local && word.index == other.index
+                              : static_cast<Prim>(test.index) == Prim::int_ne && other.op == Op::integer &&
+                                    static_cast<std::uint64_t>(other.integer) == odd_word;
+  return tests_word ? std::optional(true) : std::nullopt;
+}
+
+}  // namespace
+
 LoopBuilder::Piece LoopBuilder::apart(const std::function<LoopValue()>& generate) {
   Kids outer = std::exchange(statements_, {});
   LoopValue value = generate();
@@ -215,9 +234,15 @@ LoopValue LoopBuilder::once_for_each(const CodedFields& fields, const Expr* expr
 }
 
 LoopValue LoopBuilder::choice(const Expr* condition, Piece then, Piece otherwise) {
-  const auto number_in = [](const Piece& side) {
-    const CellKind kind = kind_of(side.value);
-    return kind == CellKind::integer || kind == CellKind::real ? kind : CellKind::other;
+  const auto is_number = [](const Piece& side) {
+    return kind_of(side.value) == CellKind::integer || kind_of(side.value) == CellKind::real;
+  };
+  // Of the overloads of a function, the one for usual cells decides the kind of the result.
+  const std::optional<bool> answer = usual_answer(*condition);
+  const Piece* const usual = answer ? (*answer ? &then : &otherwise) : nullptr;
+  const auto number_in = [&](const Piece& side) {
+    const bool is_rare = usual && usual != &side && is_number(*usual) && !usual->value.may_be_cell();
+    return is_number(side) && !is_rare ? kind_of(side.value) : CellKind::other;
   };
   // The word of a cell lacks its spelling, so the cell has to stay apart from the other side.
   const auto kind_in = [&](const Piece& side) { return side.value.may_be_cell() ? CellKind::other : number_in(side); };

@@ -36,10 +36,10 @@ LoopValue reshaped_row(LoopBuilder& build, const LoopValue& item, const ColumnCh
 std::optional<LoopValue> replace_packing(const LoopOperation& operation);
 std::optional<LoopValue> replace_saving(const LoopOperation& operation);
 
-// Returns whether this is `contains`, `startsWith` or `endsWith` of an Any that is cast to a String. The first operand
-// of its replacement is that Any.
-bool is_test_of_text(const core::Expr& expr);
-LoopValue replace_test_of_text(const LoopOperation& operation);
+// Returns whether this is `len`, `contains`, `startsWith` or `endsWith` of an Any that is cast to a String. The first
+// operand of its replacement is that Any.
+bool only_reads_text(const core::Expr& expr);
+LoopValue replace_reading_of_text(const LoopOperation& operation);
 
 // It returns nothing if the operation stays as it is.
 using Replacement = std::optional<LoopValue> (*)(const LoopOperation& operation);

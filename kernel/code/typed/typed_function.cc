@@ -227,12 +227,14 @@ class Specializer {
     const LoopValue condition = visit(*expr.kids[0], frame);
     if (condition.expr->op == Op::boolean)
       return as_result(visit(*expr.kids[condition.expr->integer != 0 ? 1 : 2], frame), expr.type);
-    if (std::ranges::all_of(expr.kids.subspan(1),
-                            [](const Expr* side) { return side->type == LoopBuilder::any_type(); }) &&
-        expr.type == LoopBuilder::any_type()) {
+    const auto fits = [&](const Expr* side) { return side->type == expr.type || side->type->kind == TypeKind::never; };
+    if (expr.type == LoopBuilder::any_type() && std::ranges::all_of(expr.kids.subspan(1), fits)) {
+      const auto side = [&](std::size_t kid) {
+        return build_.apart([&] { return as_result(visit(*expr.kids[kid], frame), expr.type); });
+      };
       const Expr* const test = build_.code_of(condition);
-      Piece then = piece_of(*expr.kids[1], frame);
-      return build_.choice(test, std::move(then), piece_of(*expr.kids[2], frame));
+      Piece then = side(1);
+      return build_.choice(test, std::move(then), side(2));
     }
     return LoopValue::of(
         build_.like(expr, {build_.code_of(condition), code_of(*expr.kids[1], frame), code_of(*expr.kids[2], frame)}));
@@ -291,9 +293,10 @@ class Specializer {
     if (expr.text == "flow.collectsItem") return LoopValue::of(build_.at_row("block.collects", expr.type));
     if (expr.text.starts_with("carry.") || (gives_item(expr) && !frame.taker)) throw NoTypedLoop();
     if (gives_item(expr)) return (*frame.taker)(visit(*expr.kids[0], frame)), nothing();
-    if (is_test_of_text(expr) && build_.is_in_row_loop()) {
-      const LoopValue any = build_.fixed(visit(*expr.kids[0]->kids[0], frame));
-      return replace_test_of_text({build_, expr, std::vector{any, build_.fixed(visit(*expr.kids[1], frame))}});
+    if (only_reads_text(expr) && build_.is_in_row_loop()) {
+      std::vector operands{build_.fixed(visit(*expr.kids[0]->kids[0], frame))};
+      for (const Expr* kid : expr.kids.subspan(1)) operands.push_back(build_.fixed(visit(*kid, frame)));
+      return replace_reading_of_text({build_, expr, operands});
     }
     // A join only tells the reader its columns. Other stages would ask it about the row at hand.
     if (expr.text == "rows.source" && frame.function.name == "_probedRows") return with_type(reader_, expr.type);

@@ -12,11 +12,11 @@ namespace m31::code {
 
 using StepNumber = std::uint16_t;
 
-inline constexpr std::array vector_arithmetic{core::Prim::int_add,      core::Prim::int_sub,   core::Prim::int_mul,
-                                              core::Prim::int_floordiv, core::Prim::int_mod,   core::Prim::wrap_add,
-                                              core::Prim::wrap_mul,     core::Prim::float_add, core::Prim::float_sub,
-                                              core::Prim::float_mul,    core::Prim::float_div, core::Prim::float_neg,
-                                              core::Prim::int_to_float};
+inline constexpr std::array vector_arithmetic{core::Prim::int_add,      core::Prim::int_sub,     core::Prim::int_mul,
+                                              core::Prim::int_floordiv, core::Prim::int_mod,     core::Prim::wrap_add,
+                                              core::Prim::wrap_mul,     core::Prim::float_add,   core::Prim::float_sub,
+                                              core::Prim::float_mul,    core::Prim::float_div,   core::Prim::float_neg,
+                                              core::Prim::int_neg,      core::Prim::int_to_float};
 
 // For each row, a step computes a word, a bit or both. It has no effect and cannot fail, whatever its inputs are.
 struct VectorStep {

@@ -32,9 +32,12 @@ constexpr Accumulator accumulators[] = {
     {"list.append", "block.append"}};
 
 // The fast paths of these have no effects. The bar of a group only rises, so a row that is behind it stays so.
-constexpr std::string_view natives_for_each_row[] = {"groups.isDateBehind", "groups.isNumberBehind", "word.differs",
-                                                     "word.isIn",           "word.isPrefix",         "word.isSuffix",
-                                                     "word.order",          "word.orderCells"};
+constexpr std::string_view natives_for_each_row[] = {
+    "groups.isDateBehind", "groups.isNumberBehind", "word.differs", "word.isIn",
+    "word.isPrefix",       "word.isSuffix",         "word.order",   "word.orderCells",
+    "word.length",         "trunc.float",           "floor.float",  "ceil.float",
+    "round.float",         "round.places",          "sqrt.float",   "exp.float",
+    "log.float",           "log10.float",           "float.int"};
 
 bool is_increment(const Expr& expr) {
   if (expr.op != Op::set_local) return false;
@@ -270,7 +273,8 @@ class Vectorizer {
     if (std::ranges::count(natives_for_each_row, expr.text) == 0) return leave();
     VectorStep step{.kind = StepKind::call, .native = &expr};
     for (std::size_t i = 0; i < expr.kids.size(); ++i) {
-      const Value value = i == 0 && has_state ? argument(*expr.kids[0]) : visit(*expr.kids[i]);
+      const bool is_state = i == 0 && has_state && expr.kids[0]->type->is_ref;
+      const Value value = is_state ? argument(*expr.kids[0]) : visit(*expr.kids[i]);
       if (!value) return leave();
       step.inputs.at(i + 1) = *value;
     }

@@ -101,6 +101,8 @@ void compute_words(const Operands& operands, Prim prim) {
       return operands.compute<Slot>(std::minus());
     case Prim::int_mul:
       return operands.compute_checked([](auto x, auto y, auto* to) { return __builtin_mul_overflow(x, y, to); });
+    case Prim::int_neg:
+      return operands.compute_checked([](auto x, auto, auto* to) { return __builtin_sub_overflow(0, x, to); });
     case Prim::int_floordiv:
       return operands.compute_checked([](auto x, auto y, auto* to) { return fails_to_divide<false>(x, y, to); });
     case Prim::int_mod:

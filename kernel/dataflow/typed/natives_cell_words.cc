@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fast_paths.h"
@@ -89,6 +90,8 @@ Slot order_of_cells(Slot a, Slot b) {
   return on_texts<order_of_texts, false, false>(a, b);
 }
 
+Slot length_of_word(Slot word, Slot) { return words::count_code_points(TextWord::text(word)); }
+
 Slot string_of_word(vm::Heap& heap, Slot word) { return vm::make_string(heap, TextWord::text(word)); }
 
 Slot date_of_word(vm::Heap& heap, Slot word) {
@@ -119,7 +122,8 @@ constexpr vm::NativeEntry cell_word_entries[] = {
     entry_on_texts<order_of_texts>("word.order"),   entry_on_texts<texts_differ>("word.differs"),
     entry_on_texts<text_is_in>("word.isIn"),        entry_on_texts<is_prefix>("word.isPrefix"),
     entry_on_texts<is_suffix>("word.isSuffix"),     making_entry<string_of_word, true>("word.string"),
-    making_entry<date_of_word, false>("word.date"), vm::quick_entry<order_of_cells>("word.orderCells")};
+    making_entry<date_of_word, false>("word.date"), vm::quick_entry<order_of_cells>("word.orderCells"),
+    vm::quick_entry<length_of_word>("word.length")};
 
 }  // namespace
 }  // namespace m31::dataflow

@@ -254,6 +254,7 @@ inline const std::set<std::string_view> short_words = {
     "sums.addBlock",
     "word.isPrefix",
     "word.isSuffix",
+    "word.length",
     "list.isPacked",
     "list.item",
     "list.part",
