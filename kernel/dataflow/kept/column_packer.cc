@@ -1,6 +1,7 @@
 #include "kernel/dataflow/kept/column_packer.h"
 
 #include <bit>
+#include <utility>
 
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
@@ -114,6 +115,19 @@ inline std::uint32_t ColumnPacker::code_of(const Key& key, std::size_t hash, con
   return cells.size();
 }
 
+[[gnu::flatten]] std::size_t ColumnPacker::add_codes_of_words(CellForm form, std::span<const vm::Slot> words) {
+  ENSURE(!form.has_note && form.kind != CellForm::Kind::text, std::to_underlying(form.kind));
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const Key key{std::bit_cast<std::uint64_t>(form), words[i], 0};
+    std::uint32_t code = slots_[key.hash() & (slots_.size() - 1)] - 1U;
+    if (code >= keys_.size() || keys_[code] != key) [[unlikely]]
+      code = code_of(key, key.hash(), {form, words[i]});
+    if (code == vm::no_row) return i;
+    codes_.push_back(code);
+  }
+  return words.size();
+}
+
 // Floats are seldom keys, and arithmetic on them is quicker without codes.
 [[gnu::noinline]] std::uint32_t ColumnPacker::new_code(const Key& key, const FlatCell& cell) {
   constexpr std::size_t sampled_keys = 2048, repetitions_min = 16;
@@ -168,17 +182,13 @@ void ColumnPacker::add_batch(std::span<const FlatCell> cells) {
 void ColumnPacker::add_words(CellForm form, std::span<const vm::Slot> words) {
   if (waiting_nones_ > 0) store_nones();
   if (shared_.values) copy_shared();
-  const std::size_t before = count_;
-  const auto cell_at = [&](std::size_t i) { return FlatCell{form, words[i]}; };
-  const bool is_constant = words.size() > 1 && std::ranges::adjacent_find(words, std::not_equal_to()) == words.end();
-  if (has_codes_)
-    all_batches(is_constant ? 1 : words.size(), cell_at, [this](auto cells) { return add_batch(cells), has_codes_; });
-  if (has_codes_ && is_constant) {
-    const std::uint16_t code = codes_[codes_.size() - 1];
-    std::fill_n(codes_.extend(words.size() - 1), words.size() - 1, code);
-    count_ += words.size() - 1;
+  if (has_codes_) {
+    vm::note_cancellable_work(words.size() * packed_cell_work);
+    const std::size_t coded = add_codes_of_words(form, words);
+    count_ += coded;
+    if (coded < words.size()) drop_codes();
+    words = words.subspan(coded);
   }
-  words = words.subspan(count_ - before);
   if (words.empty()) return;
   std::ranges::copy(words, extend_store(store_, form, words.size()));
   count_ += words.size();

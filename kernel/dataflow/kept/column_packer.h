@@ -44,6 +44,7 @@ class ColumnPacker {
   std::uint32_t code_of(const Key& key, std::size_t hash, const vm::FlatCell& cell);
   std::uint32_t new_code(const Key& key, const vm::FlatCell& cell);
   std::size_t add_codes(std::span<const vm::FlatCell> cells, vm::ValueCodes& to);
+  std::size_t add_codes_of_words(vm::CellForm form, std::span<const vm::Slot> words);
   bool append_codes(const vm::TableColumn& column);
   void store_nones();
   void drop_codes();
