@@ -34,7 +34,9 @@ class Manual(agents.AgentTest):
         self.type_page("docs/operating/large-files.md", "nas")
 
     def test_spread_spaces(self):
-        self.type_page("docs/operating/spread-spaces.md", "nas")
+        store = transcripts.read_page("docs/operating/shared-store.md")
+        self.type_page("docs/operating/spread-spaces.md", "nas",
+                       before=store.partition("## Use the store")[0])
 
     def test_readme(self):
         self.type_page("README.md")
@@ -48,8 +50,8 @@ class Manual(agents.AgentTest):
     def test_publishing(self):
         self.type_page("docs/guides/publishing.md", without="THE_TOKEN")
 
-    def type_page(self, file, *more_hosts, without=None):
-        page = transcripts.read_page(file)
+    def type_page(self, file, *more_hosts, without=None, before=""):
+        page = before + transcripts.read_page(file)
         hosts = {name: machines.Machine(self, name)
                  for name in ("laptop", "big", "old", *more_hosts)}
         for name in ("big", "old"):
