@@ -1,7 +1,7 @@
 # M31: one static library for each folder, thin executables on top, tests beside them.
 # Folders are globbed (CONFIGURE_DEPENDS): a new .cc needs no edit here, and an empty folder is no error.
 cmake_minimum_required(VERSION 4.4)
-project(m31 VERSION 0.6.0 LANGUAGES CXX)
+project(m31 VERSION 0.7.0 LANGUAGES CXX)
 
 option(TORMENT "Collect at each allocation, one unit of fuel, move fibrils at each suspension" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")

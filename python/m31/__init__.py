@@ -14,7 +14,7 @@ from ._session import Session, connect
 
 __all__ = ["CheckError", "Error", "Picture", "Record", "Session",
            "SessionEnded", "connect"]
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 
 def load_ipython_extension(ipython: Any) -> None:
