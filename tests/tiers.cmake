@@ -6,7 +6,7 @@ set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(boundaries|earlier_cells|lineage|turns|turn_calls|groups|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|persisted|secrets|services)_test$"
-    "constellation/(backups|durable_(names|kills|logs|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services|spaces)")
+    "constellation/(backups|durable_(names|kills|logs|programs|streams|golden|jobs|tasks))_test$" "store/golden_(cases|homes|retyped|services|spaces)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test tables/parquet_peers_test constellation/attached/)
 set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ kubernetes/ flows/minio tables/deltalake tables/database_servers jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" serve/nginx_test "store/golden_shared_(services|spaces)")
@@ -51,7 +51,7 @@ set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|w
 # These mostly wait, so that more of them can run at a time.
 set(waiting "constellation/(network|sessions|routes|many_members|slurm|launchers|spread_spaces|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|logs|moves|names|kills|streams))"
     "cli/(program_signals|sh_limits|streams)" flows/object "jupyter/(sequences|widgets|xeus)" "observe/(exports|top)" serve/limits
-    "store/golden_(homes|replicas|retyped|services|shared_services|spaces|shared_spaces)" "tty/(editor|prompt|resize|transcripts)")
+    "store/golden_(cases|homes|replicas|retyped|services|shared_services|spaces|shared_spaces)" "tty/(editor|prompt|resize|transcripts)")
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR} AWS_EC2_METADATA_DISABLED=true
