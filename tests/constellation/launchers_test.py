@@ -316,9 +316,10 @@ print(sh.each("echo hey", timeout: 1s) | map(.state) | first)"""))
         listed = subprocess.run(
             ["ldd", "m31d", "m31-parse", "m31-duck", "m31_json.so"], cwd=copy,
             capture_output=True, text=True, check=True).stdout
-        self.assertEqual(
-            {line.split()[0] for line in listed.splitlines()
-             if "=>" in line and copy not in line}, {"libc.so.6", "libm.so.6"})
+        taken = {line.split()[0] for line in listed.splitlines()
+                 if "=>" in line and copy not in line}
+        # A libstdc++ that was built for an older glibc also names libdl.
+        self.assertEqual(taken - {"libdl.so.2"}, {"libc.so.6", "libm.so.6"})
 
     def test_without_a_home_a_temporary_folder_is_used(self):
         os.mkdir(self.path("tmp"))
