@@ -22,7 +22,7 @@ class Command:
 
     @property
     def takes_files(self) -> bool:
-        return bool(re.search(r"\b(FILE|DIR)\b", self.operands))
+        return bool(re.search(r"\b(FILE|DIR|PATH)\b", self.operands))
 
     def descendants(self) -> list[tuple[list[str], "Command"]]:
         """Returns the commands below this one, each with the words that

@@ -4,11 +4,11 @@ _m31sh() {
   _init_completion -s || return
   case "${words[*]:1:cword-1} " in
     'check '*)
-      flags='--json --help' files=0 ;;
+      flags='--json --help' files=1 ;;
     'doc '*)
       flags='--help' files=0 ;;
     'fmt '*)
-      flags='--check --help' files=0 ;;
+      flags='--check --help' files=1 ;;
     'lsp '*)
       flags='--help' files=0 ;;
     'sessions '*)
@@ -33,7 +33,7 @@ _m31sh() {
         --connect) return ;;
         --place) return ;;
       esac
-      flags='--only --timeout --connect --place --help' files=0 ;;
+      flags='--only --timeout --connect --place --help' files=1 ;;
     'top '*)
       case $prev in
         --connect) return ;;

@@ -24,14 +24,12 @@ complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l place -x -a 'auto agents away' -d 'what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l fetch -x -a 'shell agents' -d 'who makes the GET requests of a fibril on an agent: shell (the default), or agents (its own node)'
 complete -c m31sh -n __fish_is_first_arg -a check -d 'report errors and warnings in programs without running them'
-complete -c m31sh -n '__fish_seen_subcommand_from check' -f
 complete -c m31sh -n '__fish_seen_subcommand_from check' -l json
 complete -c m31sh -n '__fish_seen_subcommand_from check' -l help
 complete -c m31sh -n __fish_is_first_arg -a doc -d 'show help for a library function, type or module; without NAME, list them all'
 complete -c m31sh -n '__fish_seen_subcommand_from doc' -f
 complete -c m31sh -n '__fish_seen_subcommand_from doc' -l help
 complete -c m31sh -n __fish_is_first_arg -a fmt -d 'format programs in place; with --check, list unformatted files and exit with status 1'
-complete -c m31sh -n '__fish_seen_subcommand_from fmt' -f
 complete -c m31sh -n '__fish_seen_subcommand_from fmt' -l check
 complete -c m31sh -n '__fish_seen_subcommand_from fmt' -l help
 complete -c m31sh -n __fish_is_first_arg -a lsp -d 'run the language server for editors over standard input and output'
@@ -54,7 +52,6 @@ complete -c m31sh -n '__fish_seen_subcommand_from store' -l spread -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l whole -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l help
 complete -c m31sh -n __fish_is_first_arg -a test -d 'run the `test "name": ..` blocks and the examples in doc comments, of files or below folders'
-complete -c m31sh -n '__fish_seen_subcommand_from test' -f
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l only -x
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l timeout -x
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l connect -x
