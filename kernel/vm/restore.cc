@@ -173,12 +173,14 @@ bool Reader::read_object(ReadObject& o) {
       return slots(o.slots, fields);
     }
     case SerialKind::box:
-      if (!number_below(o.number, types_.size()) || !slots(o.slots, 1) || !number(n) || !number_below(o.word, UINT16_MAX + 1)) return false;
+      if (!number_below(o.number, types_.size()) || !slots(o.slots, 1) || !number(n) || !number_below(o.word, 2 * serial_has_origin)) return false;
       o.trace_number = static_cast<std::uint32_t>(n);
       if (const types::Type* const held = types_[o.number]; o.word != 0 && held->kind != types::TypeKind::int_ && held->kind != types::TypeKind::float_ &&
           held->kind != types::TypeKind::boolean && !data::is_moment(held) && (held->kind != types::TypeKind::string || data::keeps_text(static_cast<data::CellFormat>(o.word))))
         return fail("a cell of a type that no table holds");
-      if (data::keeps_text(static_cast<data::CellFormat>(o.word))) {
+      if (o.word >= serial_has_origin && types_[o.number]->kind != types::TypeKind::string) return fail("an origin of a value that is not a string");
+      if (o.word >= serial_has_origin || data::keeps_text(static_cast<data::CellFormat>(o.word))) {
+        o.word &= ~serial_has_origin;
         o.slots.emplace_back();
         return number(o.slots.back());
       }
@@ -224,8 +226,10 @@ bool Reader::check_references(const ReadObject& o) {
     }
     if (is_ref && !is_object(o.slots[i])) return false;
   }
-  if (o.kind == SerialKind::box && o.slots.size() > 1 && (o.slots[1] == 0 || objects_[o.slots[1] - 1].kind != SerialKind::str)) return fail("a cell without its text");
-  return true;
+  if (o.kind != SerialKind::box || o.slots.size() == 1) return true;
+  // Bytes in that place would pass for the schema of a table (table_schema.h).
+  const ReadObject* const text = o.slots[1] ? &objects_[o.slots[1] - 1] : nullptr;
+  return (text && text->kind == SerialKind::str && text->number == 0) || fail("a cell without its text");
 }
 
 bool Reader::read_frames() {

@@ -26,6 +26,8 @@ namespace m31::vm {
 
 inline constexpr std::uint64_t serial_version = 3;
 inline constexpr std::uint64_t serial_empty_table = 2;
+// With this bit above a cell's format, the text slot has its origin (cell_box.h). Checkpoints leave origins out.
+inline constexpr std::uint64_t serial_has_origin = 1 << 16;
 enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle, lazy_handle, saved_part };
 
 }  // namespace m31::vm

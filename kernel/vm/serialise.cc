@@ -99,8 +99,9 @@ struct Writer {
         write_varint(type_number(type), to);
         write_varint(slot(static_cast<Box*>(o)->value, type->is_ref), to);
         write_varint(o->high(), to);
-        write_varint(cell_format(slot_of(o)), to);
-        if (data::keeps_text(cell_format(slot_of(o)))) write_varint(reference(kept_text_slot(static_cast<Box*>(o))), to);
+        const bool has_origin = purpose != Purpose::checkpoint && !origin_of_cell(slot_of(o)).empty();
+        write_varint(cell_format(slot_of(o)) | (has_origin ? serial_has_origin : 0), to);
+        if (has_origin || data::keeps_text(cell_format(slot_of(o)))) write_varint(reference(kept_text_slot(static_cast<Box*>(o))), to);
         break;
       }
       case ObjectKind::closure: {

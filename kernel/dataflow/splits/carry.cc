@@ -2,26 +2,13 @@
 
 #include <vector>
 
-#include "kernel/vm/cell_box.h"
 #include "kernel/vm/layout.h"
-#include "kernel/vm/object_walk.h"
 #include "kernel/vm/verify.h"
 
 namespace m31::dataflow {
 namespace {
 
 constexpr std::string_view carry_symbol = "carry of the flow";
-
-// Errors about an odd cell name its line, but the bytes of a cell do not have that.
-bool has_cell_with_origin(const vm::Heap& heap) {
-  for (const char* at = heap.begin; at < heap.bump;) {
-    const auto* const found = reinterpret_cast<const vm::Object*>(at);
-    if (found->kind() == vm::ObjectKind::box && !vm::origin_of_cell(reinterpret_cast<vm::Slot>(at)).empty())
-      return true;
-    at += vm::size_bytes(found);
-  }
-  return false;
-}
 
 }  // namespace
 
@@ -47,7 +34,6 @@ std::optional<Carry> Carry::decode(const code::FnCode& flow, std::string_view by
 std::optional<std::string> Carry::encode(const code::FnCode& flow) const {
   if (holder_->code != &flow)
     return Carry(flow, vm::global_type(*holder_, carry_symbol), vm::get_global(*holder_, carry_symbol)).encode(flow);
-  if (has_cell_with_origin(holder_->heap)) return std::nullopt;
   std::vector<vm::HostObject*> handles;
   std::string bytes = vm::serialise(*holder_, handles);
   return handles.empty() ? std::optional(std::move(bytes)) : std::nullopt;
