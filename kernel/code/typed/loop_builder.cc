@@ -237,7 +237,7 @@ LoopValue LoopBuilder::choice(const Expr* condition, Piece then, Piece otherwise
   const auto is_number = [](const Piece& side) {
     return kind_of(side.value) == CellKind::integer || kind_of(side.value) == CellKind::real;
   };
-  // Of the overloads of a function, the one for usual cells decides the kind of the result.
+  // If this chooses between overloads, the overload for the usual cells decides the kind of the result.
   const std::optional<bool> answer = usual_answer(*condition);
   const Piece* const usual = answer ? (*answer ? &then : &otherwise) : nullptr;
   const auto number_in = [&](const Piece& side) {
