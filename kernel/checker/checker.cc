@@ -424,10 +424,16 @@ Instance* Checker::instantiate_again(const Instance& first, const std::string& f
   if (second.state == Instance::State::fresh) {
     std::tie(second.def, second.lambda, second.context, second.params, second.shown) = std::tie(first.def, first.lambda, first.context, first.params, first.shown);
     second.context.identity += form;
+    second.forced_out = first.forced_out;
+    second.keeps_result = first.keeps_result || !rewrite;
     second.rewrite_result = std::move(rewrite);
     *second.core = {.name = first.core->name, .source = first.core->source, .span = first.core->span, .node = first.core->node};
   }
   return ensure_checked(second, use);
+}
+
+Instance* Checker::with_result(const Instance* first, const Use& use) {
+  return first ? instantiate_again(*first, "-result", nullptr, use) : nullptr;
 }
 
 Instance& Checker::instance_of(const core::FnInstance* function) {

@@ -64,11 +64,13 @@ struct Instance {
   std::vector<const Type*> params;         // as the checker sees them
   const Type* forced_out = nullptr;        // what PARENT of the fibril that runs it takes, when that is wider than its own
   ResultRewrite rewrite_result;            // See Checker::instantiate_again.
+  bool keeps_result = false;               // See Checker::with_result.
   // what is known of it
   const Type* result = nullptr;
   const Type* in = nullptr;                // Never: nothing is received
   const Type* out = nullptr;               // what is sent, without the result
   bool uses_parent = false;
+  bool drops_result = false;               // It discards the value of a final `if` without `else`.
   bool is_closure = false;                 // It is the code of a value with a fn type.
   // state of checking
   enum class State { fresh, running, provisional, done } state = State::fresh;
@@ -146,6 +148,8 @@ class Checker {
   Instance* instantiate(const Template& lambda, std::vector<const Type*> params, const Type* forced_out, const Use& use);
   // Returns a second instance of the same function, whose last expression is rewritten. `form` names the rewrite.
   Instance* instantiate_again(const Instance& first, const std::string& form, ResultRewrite rewrite, const Use& use);
+  // Returns a second instance of a function that drops its result, in which it has that result. Null gives null.
+  Instance* with_result(const Instance* first, const Use& use);
   Instance& instance_of(const core::FnInstance* function);   // REQUIRES: this checker has made it.
   // A made-up instance around others (conversion of templates to closures, results to messages).
   Instance* synthesize(std::string key, std::string name, const Use& use);

@@ -67,7 +67,7 @@ std::vector<UsedInstance> Checker::used() const {
     for (const std::vector<Instance*>* more : {&each.uses, &each.also_checked, &each.checked_again})
       for (const Instance* next : *more)
         if (seen.insert(next).second) reached.push_back(next);
-    if (!each.def || each.def->is_nested || each.def->context.module->is_library || each.forced_out || each.rewrite_result) continue;
+    if (!each.def || each.def->is_nested || each.def->context.module->is_library || each.forced_out || each.rewrite_result || each.keeps_result) continue;
     const bool typed = each.def->type_params.empty() && std::all_of(each.def->params.begin(), each.def->params.end(), [](const ParamDef& param) { return param.type != nullptr; });
     const bool is_closed = std::none_of(each.params.begin(), each.params.end(), [&](const Type* type) { return vars.is_open(type); });
     if (typed || !is_closed) continue;

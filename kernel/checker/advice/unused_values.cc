@@ -87,25 +87,6 @@ bool gives_value_of(const Node& part, const Node& whole) {
   }
 }
 
-// Returns whether `part` is assigned, passed or combined with other values somewhere in `whole`.
-bool is_operand(const Node& part, const Node& whole) {
-  constexpr Kind users[] = {Kind::assign, Kind::typed_assign, Kind::call,          Kind::method_call,  Kind::named_arg,
-                            Kind::member, Kind::safe_member,  Kind::interpolation, Kind::record_field, Kind::binary};
-  if (whole.is(Kind::pipe) && whole.kids[0] == &part) return true;
-  return std::ranges::any_of(whole.kids, [&](const Node* kid) {
-    return kid == &part ? std::ranges::contains(users, whole.kind) : is_operand(part, *kid);
-  });
-}
-
-// Returns whether code ends in a branch whose value is discarded. The None that replaces it has the span of its block.
-bool drops_value(const Expr* code, bool is_in_branch) {
-  if (code && code->op == Op::if_) return drops_value(code->kids[1], true) || drops_value(code->kids[2], true);
-  if (!code || code->op != Op::block || code->kids.empty()) return false;
-  const Expr* const last = code->kids.back();
-  return last->op == Op::none ? is_in_branch && code->kids.size() > 1 && last->span.begin == code->span.begin
-                              : drops_value(last, is_in_branch);
-}
-
 const Node* body_of(const Instance& instance, const Context& context) {
   return instance.def ? instance.def->body : instance.lambda ? instance.lambda->node->kids.back() : context.root;
 }
@@ -142,24 +123,22 @@ bool Inference::may_be_statement(const Node& node) const {
 // An `if` without `else` in that place has been checked as a statement. The next round gives it a value if its branch
 // has no other purpose, or if it ends a lambda.
 void Inference::check_missing_else(const Node& node, std::size_t first_unused) {
-  const auto is_meant = [&](const Unused& each) {
-    return gives_value_of(*each.node, node[1]) &&
-           (instance.lambda ? each.value->op != Op::spawn : !each.has_purpose && !may_act(each.value));
-  };
-  if (std::ranges::any_of(std::span(unused_).subspan(first_unused), is_meant))
-    learned |= instance.ifs_with_values.insert(&node).second;
+  for (const Unused& each : std::span(unused_).subspan(first_unused)) {
+    if (!gives_value_of(*each.node, node[1])) continue;
+    if (instance.lambda ? each.value->op != Op::spawn : !each.has_purpose && !may_act(each.value))
+      learned |= instance.ifs_with_values.insert(&node).second;
+    else
+      instance.drops_result = true;
+  }
 }
 
-// Otherwise it stays a statement, and whoever uses the result of its function expects something else than None.
-void Inference::check_use_of_result(const Node& call, const Expr* value) {
-  while (value->op == Op::block && !value->kids.empty()) value = value->kids.back();
-  const bool is_call = call.is(Kind::call) || call.is(Kind::method_call) || call.is(Kind::pipe);
-  if (!is_call || value->op != Op::call || !reporter.is_users_text() || checker.environment.is_stored) return;
-  const core::FnInstance& callee = *value->callee;
-  const Node* const body = body_of(instance, context);
-  if (is_of_library(callee) || !drops_value(callee.body, false) || !body || !is_operand(call, *body)) return;
-  reporter.error(call.span, fmt::format("`{}` has no result, because it ends in an `if` without `else`", callee.name),
-                 "add `else: None` to that `if`, or declare the result, as in `-> String?`");
+// Otherwise it stays a statement, so that the function has no result where it is spawned or ends a script. A call
+// whose result is used gets a second instance of the function, in which the `if` has its value.
+bool Inference::needs_dropped_result(const Instance& callee, const Node& call) {
+  if (!callee.drops_result) return false;
+  const bool is_last = may_be_statement(call);
+  instance.drops_result |= is_last;
+  return wanted_node_ == &call && (!is_last || instance.keeps_result || (is_cell_ && checker.environment.at_prompt));
 }
 
 void Inference::check_unused_values() {

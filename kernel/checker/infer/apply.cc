@@ -228,6 +228,9 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
   const auto instantiate = [&] { return checker.instantiate(called, params, nullptr, {&instance, context.source, callee_span.end ? callee_span : node.span}); };
   if (std::ranges::any_of(std::span(params).first(count), [&](const Type* type) { return vars.is_open(type); })) return probe_call(*this, node.span, instantiate);
   Instance* made = instantiate();
+  const Checker::Use use{&instance, context.source, callee_span};
+  const bool needs_result = made && needs_dropped_result(*made, node);
+  if (needs_result) made = checker.with_result(made, use);
   if (!made && checker.has_too_many) return too_many_functions(node.span, "this lambda");
   if (!made) {
     return error(node.span, "this lambda calls itself with new types each time, so it would need infinitely many instances");
@@ -236,8 +239,9 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
   Expr* call = call_instance(made, kids, node.span);
   before.push_back(call);
   if (made->uses_parent)
-    parent_calls_.push_back({call, made, [this, &called, params, callee_span](const Type* out) {
-                               return checker.instantiate(called, params, out, {&instance, context.source, callee_span});
+    parent_calls_.push_back({call, made, [this, &called, params, use, needs_result](const Type* out) {
+                               Instance* const wider = checker.instantiate(called, params, out, use);
+                               return needs_result ? checker.with_result(wider, use) : wider;
                              }});
   return block_of(before, node.span);
 }

@@ -188,6 +188,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
       args[i].span = span;
     }
     syntax::Node* node = checker.arena.make<syntax::Node>(syntax::Node{.kind = Kind::call, .span = span});
+    if (!vars.is_open(result) && result->kind != TypeKind::none) in.wanted_node_ = node;
     Expr* called = in.apply(callee, args, *node, span);
     if (vars.is_open(result)) vars.unify(called->type, result);
     const Type* wanted = vars.zonk(result);

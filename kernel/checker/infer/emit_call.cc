@@ -301,7 +301,10 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     all.push_back(read_var(*var, node.span));
     params.push_back(capture.type);
   }
-  Instance* callee = checker.instantiate(def, params, settled, nullptr, {&instance, context.source, name_span});
+  const Checker::Use use{&instance, context.source, name_span};
+  Instance* callee = checker.instantiate(def, params, settled, nullptr, use);
+  const bool needs_result = callee && needs_dropped_result(*callee, node);
+  if (needs_result) callee = checker.with_result(callee, use);
   if (!callee && checker.has_too_many) return too_many_functions(name_span, "`" + std::string(def.name) + "`");
   if (!callee) {
     std::string chain;
@@ -328,10 +331,10 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
   use_parent_of(callee, name_span);
   Expr* call = call_instance(callee, all, node.span);
   if (callee->uses_parent)
-    parent_calls_.push_back(
-        {call, callee, [this, &def, params, settled, name_span](const Type* out) {
-           return checker.instantiate(def, params, settled, out, {&instance, context.source, name_span});
-         }});
+    parent_calls_.push_back({call, callee, [this, &def, params, settled, use, needs_result](const Type* out) {
+                               Instance* const wider = checker.instantiate(def, params, settled, out, use);
+                               return needs_result ? checker.with_result(wider, use) : wider;
+                             }});
   if (result && !def.context.module->is_library)
     call->type = result;
   else if (result)

@@ -35,13 +35,14 @@ std::vector<Expr*>::iterator Inference::leaving_since(std::size_t mark) {
 // An expression of which a part never gives a value has none either: what was read of it until there is evaluated, and leaves.
 Expr* Inference::infer(const Node& node, const Type* expected, bool wanted) {
   const std::size_t mark = evaluated_.size(), errors = reporter.error_count();
+  const Node* const outer = std::exchange(wanted_node_, wanted ? &node : nullptr);
   Expr* value = infer_node(node, expected, wanted);
+  wanted_node_ = outer;
   if (is_poison(value) && reporter.error_count() == errors) {
     const auto leaves = leaving_since(mark);
     if (leaves != evaluated_.end()) value = block_of({evaluated_.begin() + static_cast<std::ptrdiff_t>(mark), leaves + 1}, node.span);
   }
   if (checker.vars.is_too_large(value->type)) value = too_large_type(node.span);
-  if (wanted && value->type->kind == TypeKind::none) check_use_of_result(node, value);
   value = with_element_types(node, value);
   if (!space_filters_.empty()) narrow_spaces(node, *value);
   evaluated_.resize(mark);

@@ -68,7 +68,7 @@ Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
   Expr* test = condition(node[0]);
   bool has_else = static_cast<bool>(node[2]);
   const bool is_last = wanted && !has_else && may_be_statement(node);
-  bool value_wanted = wanted && (!is_last || instance.ifs_with_values.contains(&node));
+  bool value_wanted = wanted && (!is_last || instance.keeps_result || instance.ifs_with_values.contains(&node));
   Flow before = flow_;
   assume(node[0], true);
   const std::size_t unused = unused_.size();

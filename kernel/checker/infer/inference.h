@@ -204,7 +204,7 @@ class Inference {
   void note_unused(const Node& statement, const Expr* value, bool is_last, bool writes);
   bool may_be_statement(const Node& node) const;
   void check_missing_else(const Node& node, std::size_t first_unused);
-  void check_use_of_result(const Node& call, const Expr* value);
+  bool needs_dropped_result(const Instance& callee, const Node& call);
   void check_unused_values();
 
   // ---- unseen_writes.cc
@@ -543,6 +543,7 @@ class Inference {
   std::vector<bool> breaks_;               // per loop: a break was seen
   std::uint32_t caught_local_ = UINT32_MAX;
   const Node* call_statement_ = nullptr;   // the call whose value nobody uses
+  const Node* wanted_node_ = nullptr;      // It is the innermost node being checked, if its value is wanted.
   const Node* last_pushed_down_ = nullptr;
   struct SpaceFilter {
     const Node* call = nullptr;            // of the last filter in a row
