@@ -45,7 +45,7 @@ set(release_named platforms/ kubernetes/real_node)
 set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" editors/ kubernetes/ packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
 
 # These use every core by themselves.
-set(serial kubernetes/ lint/lint architecture/headers "constellation/(exchange_scale|same_output)")
+set(serial kubernetes/ lint/lint architecture/headers "constellation/(agent_oracle|exchange_scale|same_output)")
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)_test_full" "demo/(demo|kill)" store/golden_homes constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
