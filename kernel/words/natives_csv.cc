@@ -133,7 +133,7 @@ NativeStatus table(NativeCall& call) {
   return done(call, of_text ? vm::make_handle(call.heap, rows) : vm::make_stream_over(call.heap, call.args[0], rows));
 }
 
-// These three get the head of a flow, which may be any stream (kernel/code/flows/second_attempt.h).
+// These get the head of a flow, which may be any stream (kernel/code/flows/second_attempt.h).
 template <bool (formats::TableStream::*test)() const>
 NativeStatus test_table(NativeCall& call) {
   const auto* const rows = native_object<formats::TableStream>(call.args[0]);
@@ -146,6 +146,7 @@ NativeStatus read_table_again(NativeCall& call) {
 constexpr vm::NativeEntry csv_entries[] = {
     {"table.isUnread", test_table<&formats::TableStream::is_unread>},
     {"table.canReadAgain", test_table<&formats::TableStream::can_read_again>},
+    {"table.canReopen", test_table<&formats::TableStream::can_reopen>},
     {"table.readAgain", read_table_again},
     {"csv.stream", table<',', false>},
     {"csv.text", table<',', true>},

@@ -183,6 +183,21 @@ class Kinds(shell.ShellTest):
             ["copy.csv"],
         )
 
+    def test_a_flow_from_a_function_or_a_cell_starts_again(self):
+        self.write_large("3.10", "3.9.2")
+        self.write("b.csv", "v,w\n3.1,1\n3.10,2\nx,3\n")
+        rows, other = 'files("a.csv") | csv', 'files("b.csv") | csv'
+        for program in [
+            f"fn load(): {rows}\nload() | joinBy({other}, .v) | sumBy(.w)",
+            f"fn load(): {rows} | joinBy({other}, .v)\nload() | sumBy(.w)",
+        ]:
+            with self.subTest(program):
+                done = self.assert_ok(self.code(program))
+                self.assertEqual(done.text, "34000\n")
+        cells = f"xs = {rows} | compact\nxs | map(.v) | uniq | list | show\n"
+        done = self.run_shell("-i", stdin=cells.encode())
+        self.assertIn('["3.10", "3.9.2"]', done.text, done.complaint)
+
     def test_a_contradiction_after_an_effect_is_an_error(self):
         self.write_large("5", "007")
         loop = 'for r in files("a.csv") | csv{}: if r.v != 5: print(r.v)'

@@ -28,6 +28,16 @@ bool can_be_made_again(const Expr& table) {
 
 bool starts_join(const Expr& operand) { return is_library_call(operand) && operand.callee->name == "_startJoin"; }
 
+// The source of a stream that was taken apart is used up after the first attempt, so its reader has to open it again.
+// This adds to `test` whether it can.
+const Expr* with_tables_reopened(const ExprBuilder& build, const Expr& expr, const Expr*& test) {
+  if (!is_opened(expr))
+    return build.with_changed_parts(expr, [&](const Expr& part) { return with_tables_reopened(build, part, test); });
+  const Expr& table = *expr.kids[0];
+  test = build.if_else(test, build.native("table.canReopen", test->type, {build.copy_of(table)}), build.boolean(false));
+  return build.like(expr, {build.native("table.readAgain", table.type, {&table})});
+}
+
 }  // namespace
 
 // A function that only leads to an end gets its own plan, but by then its joins have been made.
@@ -47,7 +57,7 @@ const Expr* table_consumed_by(const Expr& call) {
   if (is_stream(call) || call.op != core::Op::call) return nullptr;
   const Expr* step = &call;
   while (is_library_call(*step) && !step->kids.empty() && is_stream(*step->kids[0]) && !has_effects(*step->callee) &&
-         std::ranges::all_of(step->kids.subspan(1), is_repeatable))
+         (step->callee->name == "_counted" || std::ranges::all_of(step->kids.subspan(1), is_repeatable)))
     step = step->kids[0];
   return is_table_reader(*step) || (is_narrowing(*step) && may_be_table(*step)) ? step : nullptr;
 }
@@ -72,7 +82,9 @@ const Expr* with_second_attempt(const ExprBuilder& build, ExprBuilder::Kids oper
   again[0] = ask("table.readAgain", operands[0]->type);
 
   const Expr* const was_unread = keep(ask("table.isUnread", bool_type));
-  const Expr* const may_repeat = build.if_else(was_unread, ask("table.canReadAgain", bool_type), build.boolean(false));
+  const Expr* may_repeat = build.if_else(was_unread, ask("table.canReadAgain", bool_type), build.boolean(false));
+  for (const Expr*& operand : again)
+    if (starts_join(*operand)) operand = with_tables_reopened(build, *operand, may_repeat);
   const std::uint32_t error = build.add_local(types::basic(types::TypeKind::any));
   const Expr* const handler = build.if_else(
       may_repeat, call(again), build.make(core::Op::raise, types::basic(types::TypeKind::never), {build.read(error)}));

@@ -56,8 +56,9 @@ class TableStream final : public words::RowStream {
 
   // A flow without effects can start again if a row has contradicted the guess of the kinds.
   bool is_unread() const { return use.taken == 0 && report_.row() == 0; }
+  bool can_reopen() const;
   bool can_read_again() const { return is_contradicted_ && !options_.surveys_all && can_reopen(); }
-  TableStream* read_again();  // Returns a new reader that surveys everything first. REQUIRES: can_read_again.
+  TableStream* read_again();  // Returns a new reader that surveys everything first. REQUIRES: can_reopen.
 
   // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
   NativeStatus read_next(NativeCall& call, bool& found);
@@ -108,7 +109,6 @@ class TableStream final : public words::RowStream {
   void finish_row(std::string_view record);
 
   NativeStatus find_kinds(NativeCall& call);
-  bool can_reopen() const;
   std::string sample() const;
   bool has_undecided_column() const;
   std::optional<std::uint64_t> bytes_to_survey() const;

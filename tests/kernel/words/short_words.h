@@ -310,6 +310,7 @@ inline const std::set<std::string_view> short_words = {
     "sum.start",
     "sum.value",
     "table.canReadAgain",
+    "table.canReopen",
     "table.isUnread",
     "table.readAgain",
     "tally.multiply",
