@@ -62,7 +62,7 @@ class Tasks(agents.AgentTest):
         self.assertEqual(set(ran.values()), set("abc"))
         self.assertLess(laptop.network_bytes() - before, 5 * 5_000_000)
         self.assertEqual(laptop.output("cat", "all"), laptop.output(
-            "sh", "-c", 'for f in sorted/*; do cksum reference "$f"; done'))
+            "sh", "-c", 'for f in sorted/./*; do cksum reference "$f"; done'))
         self.assertEqual(laptop.run(*self.shell, JOB), (0, "{}\n", ""))
 
         name = "-it's 3.txt"

@@ -84,8 +84,8 @@ class Saving(MinioTest):
         self.local("a", cores=2)
         trips = 'http.files("s3://data/trips.csv") | csv'
         self.assert_ok(self.on_agents(
-            f"fn store(address: String): {trips} | joinBy({trips}, .k, .n)"
-            " | summarizeBy(.k2, g => {n: g.sumBy(.n)})"
+            f"fn store(address: String): {trips} | joinBy({trips}, .k, "
+            "right: .n) | summarizeBy(.k2, g => {n: g.sumBy(.n)})"
             f' | http.save(address, parts: True)\nstore("s3://data/{key}")',
             M31_SPLIT_BYTES="50000", M31_TABLE_KEYS="50"))
         self.assertTrue(any(it.method == "PUT" and "Signature=" in it.path

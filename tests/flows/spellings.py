@@ -91,7 +91,7 @@ def spellings(r, written):
             f"fn main(): ({'; '.join(variables)}; %s)\nmain()"),
         "cells": Spelling(variables, piped("ys", end), has_cells=True),
         "sandbox": Spelling(
-            [], inline, "sandbox({host, print, sys}, "
+            [], inline, "sandbox({host, print, random, sys}, "
             "limits: {memory: 500mb, time: 600s}).run(() => %s)"),
     }
     if " | " in end:
