@@ -160,7 +160,7 @@ fetch_duckdb() {
 
 # What the measurements compare with and count with; a machine without it is measured without it.
 peer_packages="parallel pssh openssh-client libwrap0 miller python3-pandas lua5.4 luajit valgrind jupyter-client python3-jupyter-client python3-ipykernel python3-etcd3
-wrk python3-fastapi python3-uvicorn python3-uvloop python3-httptools"
+ripgrep wrk python3-fastapi python3-uvicorn python3-uvloop python3-httptools"
 install_peers() {
   packages="$packages $peer_packages"
   (install_packages) || say "measuring without: $(missing_packages)"
