@@ -139,6 +139,10 @@ NativeStatus test_table(NativeCall& call) {
   const auto* const rows = native_object<formats::TableStream>(call.args[0]);
   return done(call, rows && (rows->*test)());
 }
+NativeStatus can_reopen_stream(NativeCall& call) {
+  const auto* const source = native_object<vm::ChunkSource>(call.args[0]);
+  return done(call, source && source->inputs().count() > 0);
+}
 NativeStatus read_table_again(NativeCall& call) {
   return done(call, vm::make_handle(call.heap, native_object<formats::TableStream>(call.args[0])->read_again()));
 }
@@ -147,6 +151,7 @@ constexpr vm::NativeEntry csv_entries[] = {
     {"table.isUnread", test_table<&formats::TableStream::is_unread>},
     {"table.canReadAgain", test_table<&formats::TableStream::can_read_again>},
     {"table.canReopen", test_table<&formats::TableStream::can_reopen>},
+    {"stream.canReopen", can_reopen_stream},
     {"table.readAgain", read_table_again},
     {"csv.stream", table<',', false>},
     {"csv.text", table<',', true>},

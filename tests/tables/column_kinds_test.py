@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """All cells of a column together decide its kind, wherever they stand.
 M31_TEST_ROUNDS sets the number of shuffled tables."""
+import itertools
 import json
 import os
 import subprocess
@@ -197,6 +198,48 @@ class Kinds(shell.ShellTest):
         cells = f"xs = {rows} | compact\nxs | map(.v) | uniq | list | show\n"
         done = self.run_shell("-i", stdin=cells.encode())
         self.assertIn('["3.10", "3.9.2"]', done.text, done.complaint)
+
+    def test_a_join_does_not_read_a_pipe_twice(self):
+        self.write_large("3.10", "3.9.2")
+        for source, end in itertools.product(
+            ["stdin", 'files("/dev/stdin")'],
+            [", .v) | sumBy(.w)", " | list, .v, inner: True) | uniq | count"],
+        ):
+            with self.subTest(source=source, end=end):
+                code = f'files("a.csv") | csv | joinBy({source} | csv{end}'
+                done = self.code(code, stdin=b"v,w\n3.10,1\nx,2\n")
+                self.assertEqual(done.text, "")
+                self.assertIn("BadData: a.csv, line 17002", done.complaint)
+
+    def test_a_join_does_not_repeat_an_effect(self):
+        self.write_large("3.10", "3.9.2")
+        self.write("b.csv", "v,w\n3.10,2\nx,3\n")
+        done = self.code("""fn name(): (print("asked"); "b.csv")
+files("a.csv") | csv | joinBy(files(name()) | csv, .v) | sumBy(.w)""")
+        self.assertEqual(done.text, "asked\n")
+        self.assertIn("BadData: a.csv, line 17002", done.complaint)
+
+    def test_a_join_with_a_join_starts_again(self):
+        self.write_large("3.10", "3.9.2")
+        self.write("b.csv", "v,w\n3.1,1\n3.10,2\nx,3\n")
+        other = 'files("b.csv") | csv'
+        for inner in [other, "other", f"{other} | list"]:
+            with self.subTest(inner):
+                code = f"""other = {other}
+files("a.csv") | csv | joinBy({other} | joinBy({inner}, .v), .v) | sumBy(.w)"""
+                done = self.assert_ok(self.code(code))
+                self.assertEqual(done.text, "34000\n")
+
+    def test_a_join_reads_a_file_of_any_format_twice(self):
+        self.write_large("3.10", "3.9.2")
+        rows = '[{v: "3.1", w: 1}, {v: "3.10", w: 2}]'
+        for name, reader in [("b.jsonl", "json"), ("b.parquet", "parquet")]:
+            with self.subTest(name):
+                self.assert_ok(self.code(f'{rows} | host.save("{name}")'))
+                other = f'files("{name}") | {reader}'
+                code = f'files("a.csv") | csv | joinBy({other}, .v)'
+                done = self.assert_ok(self.code(code + " | sumBy(.w)"))
+                self.assertEqual(done.text, "34000\n")
 
     def test_a_contradiction_after_an_effect_is_an_error(self):
         self.write_large("5", "007")

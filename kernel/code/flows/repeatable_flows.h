@@ -26,6 +26,7 @@ class RepeatableFlows {
   // Judges a frame that stands at this offset of the function's source. `callee` names the function above it, if any.
   Verdict at(const core::FnInstance& function, std::uint32_t offset, std::string_view callee);
   static bool only_reads(const core::FnInstance& stage);
+  bool only_reads(const core::Expr& expr) { return effect_of(expr) == Effect::none; }
 
  private:
   enum class Effect : std::uint8_t { none, output, other };

@@ -4,6 +4,7 @@
 
 #include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_joins.h"
+#include "kernel/code/flows/repeatable_flows.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/purity.h"
 
@@ -21,21 +22,38 @@ bool may_be_table(const Expr& head) {
 
 bool can_be_made_again(const Expr& table) {
   const Expr& value = value_of(table);
+  if (!RepeatableFlows().only_reads(table)) return false;
   if (is_stream(value)) return is_fresh_source(*FlowChain::of(value).head);
   return value.op == core::Op::local || value.op == core::Op::global || is_pure(value) ||
          (is_split_call(value) && can_be_made_again(*value.kids[0]));
 }
 
-bool starts_join(const Expr& operand) { return is_library_call(operand) && operand.callee->name == "_startJoin"; }
+// If the second table is a flow, it may have a second attempt of its own, which surrounds the call.
+bool starts_join(const Expr& operand) {
+  bool found = false;
+  for_each_below(operand, [&](const Expr& each) {
+    found |= each.type == operand.type && is_library_call(each) && each.callee->name == "_startJoin";
+  });
+  return found;
+}
 
-// The source of a stream that was taken apart is used up after the first attempt, so its reader has to open it again.
-// This adds to `test` whether it can.
-const Expr* with_tables_reopened(const ExprBuilder& build, const Expr& expr, const Expr*& test) {
-  if (!is_opened(expr))
-    return build.with_changed_parts(expr, [&](const Expr& part) { return with_tables_reopened(build, part, test); });
-  const Expr& table = *expr.kids[0];
-  test = build.if_else(test, build.native("table.canReopen", test->type, {build.copy_of(table)}), build.boolean(false));
-  return build.like(expr, {build.native("table.readAgain", table.type, {&table})});
+// Lets the second attempt read the other tables again, such as those of joins. It is only made if `test` holds, and a
+// source that turns out to be a pipe ends it with `failure`.
+const Expr* with_sources_reopened(const ExprBuilder& build, const Expr& expr, const Expr*& test, const Expr& failure) {
+  if (is_opened(expr)) {  // A stream that was taken apart has no expression for its source, so its reader opens it.
+    const Expr& table = *expr.kids[0];
+    const Expr* const can_reopen = build.native("table.canReopen", test->type, {build.copy_of(table)});
+    test = build.if_else(test, can_reopen, build.boolean(false));
+    return build.like(expr, {build.native("table.readAgain", table.type, {&table})});
+  }
+  const Expr* const changed = build.with_changed_parts(
+      expr, [&](const Expr& part) { return with_sources_reopened(build, part, test, failure); });
+  if (expr.op == core::Op::host && expr.text == "stdin") test = build.boolean(false);
+  if (expr.op != core::Op::host || !expr.text.starts_with("host.files")) return changed;
+  const std::uint32_t source = build.add_local(expr.type);
+  const Expr* const has_files = build.native("stream.canReopen", test->type, {build.read(source)});
+  return build.block(
+      {build.set(source, changed), build.if_else(has_files, build.read(source), build.copy_of(failure))});
 }
 
 }  // namespace
@@ -83,11 +101,10 @@ const Expr* with_second_attempt(const ExprBuilder& build, ExprBuilder::Kids oper
 
   const Expr* const was_unread = keep(ask("table.isUnread", bool_type));
   const Expr* may_repeat = build.if_else(was_unread, ask("table.canReadAgain", bool_type), build.boolean(false));
-  for (const Expr*& operand : again)
-    if (starts_join(*operand)) operand = with_tables_reopened(build, *operand, may_repeat);
   const std::uint32_t error = build.add_local(types::basic(types::TypeKind::any));
-  const Expr* const handler = build.if_else(
-      may_repeat, call(again), build.make(core::Op::raise, types::basic(types::TypeKind::never), {build.read(error)}));
+  const Expr* const failure = build.make(core::Op::raise, types::basic(types::TypeKind::never), {build.read(error)});
+  const Expr* const attempt = with_sources_reopened(build, *call(again), may_repeat, *failure);
+  const Expr* const handler = build.if_else(may_repeat, attempt, failure);
   statements.push_back(build.make(core::Op::try_, handler->type, {call(operands), handler}, error));
   return build.block(statements);
 }

@@ -63,6 +63,7 @@ inline const std::set<std::string_view> short_words = {
     "data.encode",
     "data.decode",
     "stream.asOutput",
+    "stream.canReopen",
     "stream.ofBytes",
     "text.isBinary",
     "sorter.maySpill",
