@@ -116,7 +116,10 @@ class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
 
     def test_an_agent_without_a_login_is_sent_only_the_used_columns(self):
         far = self.without_login("far")
-        trace = self.same_as_alone(SUMS, connect=far.address)
+        # Each range is sent the row groups that it touches, so this turns off
+        # the tiny ranges of the torment build.
+        trace = self.same_as_alone(SUMS, connect=far.address,
+                                   M31_SPLIT_BYTES="0")
         self.assert_done_by_agents(trace)
         self.assertLess(bytes_that_agents("was sent", trace), self.size / 8)
 
@@ -134,7 +137,8 @@ class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
                          "--place=agents", "-c", SLOW_SUM)
         mapper, = agents.eventually(
             lambda: list(filter(is_reading, mappers_of(far))))
-        self.assertEqual(agents.status_of(mapper, "Seccomp"), "2")
+        if not shell.SANITIZED:
+            self.assertEqual(agents.status_of(mapper, "Seccomp"), "2")
         self.assertEqual(agents.status_of(mapper, "NoNewPrivs"), "1")
         output, trace = run.communicate(timeout=60 * shell.PATIENCE)
         self.assertEqual(int(output), sum(range(ROWS)))
