@@ -10,6 +10,7 @@
 
 #include "jupyter/error_content.h"
 #include "jupyter/request_fields.h"
+#include "kernel/base/strings.h"
 #include "runtime/base/io/jobs.h"
 
 namespace m31::jupyter {
@@ -26,7 +27,7 @@ constexpr std::size_t queued_max = 10'000;
 // have started it through a wrapper, and may be gone already.
 int parent_of_this_process() {
   const char* variable = std::getenv("JPY_PARENT_PID");
-  const int jupyter = variable ? std::atoi(variable) : 0, parent = ::getppid();
+  const int jupyter = whole_number<int>(variable ? variable : "").value_or(0), parent = ::getppid();
   if (jupyter <= 0) return 0;
   return parent == 1 ? jupyter : parent;
 }

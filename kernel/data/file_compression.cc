@@ -41,7 +41,7 @@ MemberSize zstd_member(std::string_view bytes, std::span<char> to) {
 }
 
 MemberSize xz_member(std::string_view bytes, std::span<char> to) {
-  lzma_options_lzma options{};
+  lzma_options_lzma options{};  // NOLINT(bugprone-invalid-enum-default-initialization): the preset sets them
   lzma_lzma_preset(&options, LZMA_PRESET_DEFAULT);
   options.dict_size = compressed_block_bytes;  // The preset's larger dictionary would only cost memory.
   lzma_filter filters[] = {{LZMA_FILTER_LZMA2, &options}, {LZMA_VLI_UNKNOWN, nullptr}};

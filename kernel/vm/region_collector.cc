@@ -106,6 +106,7 @@ class RegionCollector {
       for (const Share& share : value->shares_) owned_bytes[share.region.get()] += share.owned_bytes;
     Regions postponed;
     std::size_t postponed_bytes = 0;
+    // NOLINTNEXTLINE(bugprone-nondeterministic-pointer-iteration-order): no value depends on which is freed first
     for (const auto& [region, bytes] : owned_bytes) {
       if (!is_sparse(*region, bytes) || try_to_free({region}, region->bytes() - bytes)) continue;
       postponed.push_back(region);

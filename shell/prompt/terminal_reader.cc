@@ -226,6 +226,7 @@ class TerminalReader : public CellReader {
 
   void take_position(const std::string& report) {
     Position at;
+    // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): an overflow is like any other wrong position
     if (std::sscanf(report.c_str(), "%zu;%zu", &at.row, &at.column) != 2) return;
     at = {at.row - 1, at.column - 1};
     if (std::exchange(is_position_late_, false)) return screen_.note_erased_at(at);

@@ -106,7 +106,7 @@ struct ConditionReader {
   }
 };
 
-const Expr& root_variable(const Expr& value) { return value.kids.empty() ? value : root_variable(*value.kids[0]); }
+const Expr* root_variable(const Expr* value) { return value->kids.empty() ? value : root_variable(value->kids[0]); }
 
 bool sets_global(const Expr& code, std::string_view symbol) {
   if (code.op == Op::set_global && code.text == symbol) return true;
@@ -163,7 +163,7 @@ void Inference::narrow_spaces(const Node& consumer, const Expr& value) {
     const bool is_used_up = is_shown || data::is_storable(vars.zonk(value.type));
     std::vector<const Expr*> kids{filter.arguments[0]};
     for (std::size_t i = 1; i < filter.arguments.size(); i += 2) {
-      const Expr& root = root_variable(*filter.arguments[i + 1]);
+      const Expr& root = *root_variable(filter.arguments[i + 1]);
       if (root.op == Op::global && (!is_used_up || sets_global(value, root.text))) continue;
       kids.insert(kids.end(), {filter.arguments[i], filter.arguments[i + 1]});
     }

@@ -222,6 +222,7 @@ void WritePlan::add_earlier_reads(Reads& reads) const {
   for (const auto& [cell, slice] : earlier_) {
     const std::lock_guard lock(cell->mutex_);
     for (const std::shared_ptr<Site>& site : cell->read_sites_)
+      // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the check does not follow structured bindings
       if (!slice || is_in_slice(*site, *cell->facts_.function, *slice))
         add_entries(
             *site, 0, [](const Site::Entry&) { return true; }, reads);

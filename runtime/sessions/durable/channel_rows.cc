@@ -97,6 +97,7 @@ void ChannelRows::ended(Channel& channel, Rows& rows) {
 
 bool ChannelRows::write_changes(StateWriter& writer, Rows& rows) {
   const auto changed = std::exchange(changed_, {});
+  // NOLINTNEXTLINE(bugprone-nondeterministic-pointer-iteration-order): each row has its own key
   for (Channel* const channel : changed) rows[{RowKind::channel, channel->id()}] = row_of_channel(*channel, writer);
   return !changed.empty();
 }

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "kernel/base/strings.h"
 #include "runtime/base/machine/small_file.h"
 
 namespace m31::runtime {
@@ -28,7 +29,7 @@ std::vector<pid_t> processes() {
   DIR* folder = opendir("/proc");
   if (!folder) return found;
   while (const dirent* entry = readdir(folder))
-    if (const int number = atoi(entry->d_name); number > 0) found.push_back(number);
+    if (const auto number = whole_number<pid_t>(entry->d_name)) found.push_back(*number);
   closedir(folder);
   return found;
 }
@@ -43,6 +44,7 @@ Times times_of(pid_t process) {
   Times times;
   unsigned long long user = 0, system = 0, waited_user = 0, waited_system = 0, began = 0;
   if (name_end == text.npos ||
+      // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): Linux has printed these numbers
       sscanf(text.c_str() + name_end + 1,
              " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %llu %llu %llu %llu %*d %*d %*d %*d %llu", &user, &system,
              &waited_user, &waited_system, &began) != 5)
