@@ -30,11 +30,9 @@ bool can_be_made_again(const Expr& table) {
 
 // If the second table is a flow, it may have a second attempt of its own, which surrounds the call.
 bool starts_join(const Expr& operand) {
-  bool found = false;
-  for_each_below(operand, [&](const Expr& each) {
-    found |= each.type == operand.type && is_library_call(each) && each.callee->name == "_startJoin";
-  });
-  return found;
+  return (is_library_call(operand) && operand.callee->name == "_startJoin") ||
+         std::ranges::any_of(operand.kids,
+                             [&](const Expr* kid) { return kid->type == operand.type && starts_join(*kid); });
 }
 
 // Lets the second attempt read the other tables again, such as those of joins. It is only made if `test` holds, and a

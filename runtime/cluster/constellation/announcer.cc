@@ -85,7 +85,8 @@ std::optional<Announcement> Announcer::hear(std::string_view bytes, const Shared
       return std::nullopt;
     return take(notice->news, std::move(*lines), own) ? said : std::nullopt;
   }
-  if (!lines->all().empty()) told_ = *lines == *own ? own : std::make_shared<Membership>(std::move(*lines));
+  // NOLINTNEXTLINE(performance-move-const-arg): make_shared forwards it to the move constructor
+  if (!lines->all().empty()) told_ = *lines == *own ? own : std::make_shared<const Membership>(std::move(*lines));
   owes_answer_ = has_dialled_;
   is_asked_ = false;
   gap_ = Gap::none;
