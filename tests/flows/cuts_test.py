@@ -15,9 +15,10 @@ import untidy  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
              or (1500 if shell.RELEASE else 40))
-# In the first case an odd cell follows a commit, while a column is not read.
-# In the others the numbers of a column become labels within a split.
-KNOWN_HARD = [504, 34057, 34522]
+KNOWN_HARD = [
+    16,  # A mapper counts the files while the reader begins the next one.
+    504,  # An odd cell follows a commit, while a column is not read.
+    34057, 34522]  # The numbers of a column become labels within a split.
 
 
 def run(folder, case, processors, program=shell.SHELL, **environment):

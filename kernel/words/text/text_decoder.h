@@ -27,7 +27,6 @@ class TextDecoder {
   enum class For : std::uint8_t { lines, whole };
   // A byte order mark takes precedence over the encoding.
   explicit TextDecoder(For use = For::lines, std::string encoding = {}) : for_(use), encoding_(std::move(encoding)) {}
-  const std::string& encoding() const { return encoding_; }
 
   void begin();                                         // another text; the first has begun
   void assume_plain() { has_begun_ = has_lf_ = true; }  // It begins in the middle of such a text.

@@ -1,7 +1,7 @@
 // TextSource: what a source of bytes says, as text (text_decoder.h), for words that read text. Chunks of plain text are
 // passed on whole, however many files they hold.
 //
-// Used by the processor on which its fibril runs.
+// Used by the processor on which its fibril runs. Any thread may use its inputs().
 #pragma once
 
 #include <atomic>
@@ -23,9 +23,9 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   }
   // Only its own reader decodes it, because a confined mapper could not load a converter.
   TextSource(vm::ChunkSource* adopted, std::string encoding)
-      : source_(adopted), offset_(0), decoder_(TextDecoder::For::lines, std::move(encoding)) {}
+      : source_(adopted), encoding_(encoding), offset_(0), decoder_(TextDecoder::For::lines, std::move(encoding)) {}
   TextSource(const TextSource&) = delete;
-  const std::string& encoding() const { return decoder_.encoding(); }  // It is empty unless the program has named one.
+  const std::string& encoding() const { return encoding_; }  // It is empty unless the program has named one.
 
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
@@ -70,7 +70,8 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   bool join(data::Text& piece);
 
   vm::ChunkSource* const source_;
-  std::uint64_t offset_;  // The decoder has been given the text at hand up to here.
+  const std::string encoding_;  // Mappers read it through inputs() while the reader replaces the state of the decoder.
+  std::uint64_t offset_;        // The decoder has been given the text at hand up to here.
   std::atomic<std::uint32_t> count_{1};
   TextDecoder decoder_;
   data::Text chunk_;                     // of the source
