@@ -146,6 +146,7 @@ class Parser {
   const Node* statement();
   const Node* statement_of_expression(std::uint32_t first, std::string_view doc);
   const Node* command();
+  bool label_ahead() const;
   bool take_comma_of_line();
   bool assertion_ahead() const;
   const Node* assertion();

@@ -7,6 +7,9 @@
 
 namespace m31::syntax {
 
+// A colon on the next line begins a command.
+bool Parser::label_ahead() const { return see(Tok::name) && token_at(at_ + 1).kind == Tok::colon && same_line(at_ + 1); }
+
 const Node* Parser::statement() {
   Nest nest(*this);
   if (panic_) return none();
@@ -15,7 +18,7 @@ const Node* Parser::statement() {
   mode_.pipe_line = false;
   std::string_view doc = doc_of(first);
   if (see(Tok::colon) && token().line_first && !stack_.back().bracket && same_line(at_ + 1)) return command();
-  if (see(Tok::name) && token_at(at_ + 1).kind == Tok::colon && same_line(at_ + 1)) return typed_assign(doc);
+  if (label_ahead()) return typed_assign(doc);
   if (see_name("test") && token_at(at_ + 1).kind == Tok::string && same_line(at_ + 1)) return test();
   if (see(Tok::name) && token_at(at_ + 1).kind == Tok::less && tokens_text(at_ + 1, at_ + 3) == "<-" && foreign_function(at_ + 4)) return none();
   if (assertion_ahead()) return assertion();
@@ -202,7 +205,7 @@ const Node* Parser::command() {
   Items args;
   if (!ends_statement() && !see(Tok::semicolon)) {
     args.push_back(expression());
-    while (take_comma_of_line()) args.push_back(see(Tok::name) && token_at(at_ + 1).kind == Tok::colon ? argument() : expression());
+    while (take_comma_of_line()) args.push_back(label_ahead() ? argument() : expression());
   }
   return make(Kind::command, from(first), name, args);
 }

@@ -102,7 +102,7 @@ void Printer::statement(const Node& node, bool begins_line) {
       out += node.text;
       for (std::size_t i = 0; i < node.size(); ++i) {
         out += i ? ", " : " ";
-        expression(node[i], pipe_level);
+        item(node[i]);
       }
       if (begins_line && node.size()) end_line();
       break;

@@ -178,6 +178,7 @@ TEST_CASE("a command stands at the beginning of a line") {
   CHECK(brief(":enter box") == "(command:enter box)");
   CHECK(brief("a\n:exit\nb") == "a; (command:exit); b");
   CHECK(brief(":type f(x), 3") == "(command:type (call f x) 3)");
+  CHECK(brief(":type 3, x\n:exit") == "(command:type 3 x); (command:exit)");
   CHECK(brief("a; :exit") == "error: expected an expression, found `:`");
 }
 

@@ -84,6 +84,7 @@ constexpr std::string_view all[] = {
     "m[\"k\"].append(x); r.a.b = 1; g[i][j] = v\n",
     "import http, fs.local, sys\n",
     ":enter box\n:exit\n:type f(x), 3\n",
+    ":enter box, variables: False\n:type 3, x\n:exit\n",
     "if a:\n  b\n  : f\n| g\nif a:\n  :type b, c\n| g\nf(x =>\n  :type x, y\n, 3)\n(if a:\n  if b:\n    :type c\n) | g\n",
     "box = sandbox({print, fs: fs.readonly()}, limits: {memory: 64mb, time: 5s, fibrils: 100})\n"
     "box.run(count, [text])\n:enter box\npeer.send(box)\nbox.on(\"print\", x => log(x))\n",
