@@ -11,6 +11,9 @@ from screens import ScreenTest
 from terminal import BUILD
 
 ODD_NAME = "it's a \"file\" $HOME.txt"
+# The shell makes this call between starting a program and lending it the
+# terminal.
+SLOW_TO_LEND = "strace -f -o /dev/null --inject=pidfd_open:delay_exit=300ms"
 
 
 class ShellCase(ScreenTest):
@@ -121,6 +124,14 @@ class Jobs(ShellCase):
         self.type("<C-z>")
         self.ends("`fg` resumes it]\nm31>")
 
+    def test_a_program_has_the_terminal_before_it_runs(self):
+        self.environment = SLOW_TO_LEND
+        self.open()
+        # These fields are its process group and that of the terminal.
+        self.assertEqual(self.shown_by(
+            "!read -a stat </proc/$$/stat; echo $((stat[4] == stat[7]))"), "1")
+        self.suspend("echo ready; sleep 600")
+
     def test_the_last_one_is_resumed_with_its_terminal_settings(self):
         self.suspend("echo ready; sleep 600")
         self.suspend("stty -echo; echo ready; read a; echo got ${#a}")
@@ -147,16 +158,16 @@ class Jobs(ShellCase):
 
 
 class OnNode(ShellCase):
-    def connect(self, *options):
+    def connect(self, *options, wrapper=""):
         ssh = self.home / "ssh"
-        ssh.write_text(f"echo m31:ready; WHERE=far exec '{BUILD}/m31d' "
-                       "--stdio")
+        ssh.write_text(f"echo m31:ready; WHERE=far exec {wrapper} "
+                       f"'{BUILD}/m31d' --stdio")
         self.environment = (f"M31_SSH='/bin/sh {ssh}' "
                             f"XDG_RUNTIME_DIR={self.home}")
         self.open(" ".join([*options, "--connect ssh:far"]))
 
     def test_a_program_of_an_attached_session_is_suspended(self):
-        self.connect("--attach")
+        self.connect("--attach", wrapper=SLOW_TO_LEND)
         self.type("!echo ready; read a; echo got $a<Enter>")
         self.ends("\nready")
         self.type("<C-z>")

@@ -130,6 +130,8 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   if (error && command.in_jail) return std::unexpected(no_jail("cannot start " + jail_path + ": " + system_message(error)));
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
   program->process_.reset(static_cast<int>(syscall(SYS_pidfd_open, program->pid_, 0)));
+  // Ctrl-Z goes to whoever has the terminal. A job waits for the end of its input, so it shows nothing before this.
+  if (command.on_suspend) terminal.lend(program->pid_, command.text);
   return program;
 }
 
@@ -209,8 +211,6 @@ bool ShProgram::await_end(NativeFibril& self) {
 Wake ShProgram::await_exit(NativeFibril& self, SteadyTime deadline) {
   if (!process_.is_open()) return Wake::ready;
   const bool can_have_terminal = TerminalLoan::is_possible();
-  // Ctrl-Z goes to whoever has the terminal. The program may have been stopped for reading it already.
-  if (on_suspend_ && !terminal_.lend(pid_, command_)) ::kill(-pid_, SIGCONT);
   for (;;) {
     const SteadyTime until = can_have_terminal || is_measured_here_ ? std::min(deadline, deadline_after(stop_look_every)) : deadline;
     const Wake wake = self.await_fd(process_.get(), EPOLLIN, until);

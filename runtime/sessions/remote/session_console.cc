@@ -57,9 +57,11 @@ void SessionConsole::drain() {
   const std::lock_guard lock(mutex_);
   if (std::string text = read_available(errors_); !text.empty())
     say_(attach::Said{attach::encode_event({.kind = Event::Kind::note, .text = std::move(text)})});
-  const bool is_lent = TerminalLoan::is_lent();
-  if (std::string bytes = read_available(master_); is_lent_.exchange(is_lent) != is_lent || !bytes.empty())
-    say_(attach::TerminalOutput{std::move(bytes), is_lent});
+  // A loan may start or end during the read. The front end must show all of a program's output while it passes keys on.
+  const bool was_lent = TerminalLoan::is_lent();
+  std::string bytes = read_available(master_);
+  const bool is_lent = was_lent || TerminalLoan::is_lent();
+  if (is_lent_.exchange(is_lent) != is_lent || !bytes.empty()) say_(attach::TerminalOutput{std::move(bytes), is_lent});
 }
 
 void SessionConsole::type(const attach::Keys& keys) const {
