@@ -5,6 +5,7 @@ None for labels that cannot be restored.
 """
 from __future__ import annotations
 
+import json
 from base64 import b64decode, b64encode
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta, timezone
@@ -22,7 +23,7 @@ from ._format import (INTEGER, MIXED, NONE, REAL, TEXT, UNITS_PER_SECOND,
 from ._moments import name_of_zone, nanoseconds_at, zone_named
 from ._pandas import (flags_of, numbers_of, objects_of, series_of, strings_of,
                       write_series)
-from ._schema import LOST_TYPE
+from ._schema import LOST_TYPE, decoded_categories
 
 UNSUPPORTED = TypeError, ValueError, OverflowError, NotImplementedError
 UNIT_NAMES = {count: name for name, count in UNITS_PER_SECOND.items()}
@@ -204,7 +205,10 @@ def as_strings(column: Column, storage: str, has_na: bool) -> Any:
 
 
 def as_categories(column: Column, labels: Any, is_ordered: bool) -> Any:
-    categories = index_of(labels)
+    forms = decoded_categories.setdefault(json.dumps(labels), {})
+    if "own" not in forms:
+        forms["own"] = index_of(labels)
+    categories = forms["own"]
     if isinstance(categories, pandas.IntervalIndex):
         known = {str(each): code for code, each in enumerate(categories)}
         codes = [-1 if each is None else known[each]
@@ -214,7 +218,9 @@ def as_categories(column: Column, labels: Any, is_ordered: bool) -> Any:
                   if categories.dtype.kind not in "iub"
                   else as_objects(column, None, None))
         index = pandas.Index(values, dtype=values.dtype, tupleize_cols=False)
-        codes = categories.astype(index.dtype).get_indexer(index)
+        if str(index.dtype) not in forms:
+            forms[str(index.dtype)] = categories.astype(index.dtype)
+        codes = forms[str(index.dtype)].get_indexer(index)
         if numpy.any(numpy.less(codes, 0) != index.isna()):
             raise ValueError("a value is not among the categories")
     return pandas.Categorical.from_codes(codes, categories, is_ordered)

@@ -23,6 +23,10 @@ SENT_NAMES_MAX = 10_000
 sent_categories: dict[tuple[str, str], Any] = {}
 # This has the most rows that M31 has sent in a column of each name.
 received_rows: dict[str, int] = {}
+# The tables of one value, such as groups, often have the same many categories.
+# This keeps them by their description, and then by the dtype that they were
+# converted to, so that they are only decoded and hashed once.
+decoded_categories: dict[str, dict[str, Any]] = {}
 
 
 class Schema(NamedTuple):

@@ -9,6 +9,7 @@ from typing import Any
 from ._decode import values_of
 from ._encode import CONVERTERS, Values, write_column
 from ._format import Buffer, Chunks, Column, Reader, varint
+from ._schema import decoded_categories
 
 
 def from_package(value: Any, package: str) -> Any:
@@ -43,5 +44,8 @@ def encode(values: Values) -> Chunks:
 
 def decode(frame: Buffer, table: str) -> list[Any]:
     reader = Reader(frame)
-    return values_of(reader.column_with_notes(reader.count()),
-                     lambda column: table_of(column, table))
+    try:
+        return values_of(reader.column_with_notes(reader.count()),
+                         lambda column: table_of(column, table))
+    finally:
+        decoded_categories.clear()

@@ -159,8 +159,13 @@ class Frames(values_test.ValuesTest):
         frame = pandas.DataFrame({"n": range(200_000)}).sample(
             frac=1, random_state=1)
         for each in frame, frame.astype("category"):
-            self.assertEqual(len(self.session.run(
-                "x | take(600) | groupBy(.n)", x=each)), 600)
+            groups = self.session.run("x | take(600) | groupBy(.n)", x=each)
+            self.assertEqual(
+                {key: list(rows.n) for key, rows in groups.items()},
+                {key: [key] for key in frame.n[:600]})
+        first, *others = (rows.n.cat.categories for rows in groups.values())
+        self.assertEqual(list(first), list(range(200_000)))
+        self.assertTrue(all(each is first for each in others))
 
     def test_a_changed_row_is_not_forced_into_its_old_dtype(self):
         self.open("pandas")
