@@ -24,7 +24,7 @@ set(shortened
     lang/as_cells_test lang/generated_test:1000 lang/notebooks_test:40 lang/programs_test lang/programs_test_compiled python/values_test:60
     replica/block_simulation_test:8 replica/restores_test:12 replica/shard_simulation_test:15 replica/shard_twins_test:3 replica/simulation_test:30 sim/simulator_test:400
     states/forged_test:30 store/failures_test
-    tables/fetched_parquet_test:4 tables/formats_test tables/formats_test_split tables/kept_test:4 tables/missing_cells_test:6 tables/oracle_test:90
+    tables/fetched_parquet_test:4 tables/formats_test tables/formats_test_split tables/kept_test:2 tables/missing_cells_test:6 tables/oracle_test:90
     tables/parquet_test tables/pruning_test tables/round_trips_test:3 tables/streaming_test_split)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only

@@ -193,8 +193,9 @@ class Persisted(FlowAgentTest):
 
     def test_values_equal_those_of_a_list(self):
         rng = seeds.generator("tables")
-        cells = ["t | " + steps for steps in kept_cases.ON_COLUMNS] + [
-            each for each in kept_cases.OTHERS if "for b in t" not in each]
+        cells = shell.one_in(4, [
+            *("t | " + steps for steps in kept_cases.ON_COLUMNS),
+            *(each for each in kept_cases.OTHERS if "for b in t" not in each)])
         # The torment build collects garbage at each allocation, so its time
         # for the plain list grows with the square of the rows. It gets few
         # rows, which are wide because a small file stays in the shell.

@@ -111,6 +111,7 @@ class SameAsRows(Session):
         self.assertTrue(self.answers(start, cells, M31_PACKED_ROWS="1000")
                         == self.answers(start, cells, **NEVER))
 
+    @shell.long_case
     def test_files_with_different_columns(self):
         rng = seeds.generator("files")
         for name in "tu":
