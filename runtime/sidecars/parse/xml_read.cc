@@ -67,8 +67,12 @@ class XmlTreeReader {
   const XmlElement& read(std::string_view text) {
     if (XML_Parse(parser_.get(), text.data(), static_cast<int>(text.size()), XML_TRUE) == XML_STATUS_OK)
       return document_.children.front();
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+    // The Expat of Debian 13 deprecates these two for 64-bit versions, which that of Debian 12 lacks.
     throw DocumentError(XML_GetCurrentLineNumber(parser_.get()), XML_GetCurrentColumnNumber(parser_.get()) + 1,
                         problem());
+#pragma GCC diagnostic pop
   }
 
  private:
