@@ -135,7 +135,8 @@ bool changes_environment(std::string_view line) {
   static const RE2 command(
       R"((?:(?:export|unset) +[\w-]|(?:source|eval|\.) +[\w~.$/"'\\]|cd +(?:~\w|(?:[^=:,(].*)?(?:[$*?`]|\\\())).*)");
   static const RE2 definition(R"(export +(?:fn|function|const|default|type|class|let)\b.*)");
-  return RE2::FullMatch(line, command) && !RE2::FullMatch(line, definition);
+  const re2::StringPiece piece(line.data(), line.size());
+  return RE2::FullMatch(piece, command) && !RE2::FullMatch(piece, definition);
 }
 
 std::string expand_line(Session& session, const std::string& text, bool has_terminal) {

@@ -56,9 +56,10 @@ bool looks_like_command(std::string_view text, const IsOwnName& is_own) {
   static const RE2 shell_word(R"(.*[/$=].*|cd|command|for|if|type|until|while)");
   static const RE2 with_argument(R"(\S+ +(?:--?\w|[\w"'./~$]).*)"),
       with_operator(R"(\S+ +(?:and|or|in|not|if|else)\b.*)");
-  const bool has_argument = RE2::FullMatch(text, with_argument) && !RE2::FullMatch(text, with_operator);
+  const re2::StringPiece piece(text.data(), text.size());
+  const bool has_argument = RE2::FullMatch(piece, with_argument) && !RE2::FullMatch(piece, with_operator);
   std::string word;
-  return RE2::FullMatch(text, first_word, &word) && !word.starts_with('=') && !word.contains("==") && !is_own(word) &&
+  return RE2::FullMatch(piece, first_word, &word) && !word.starts_with('=') && !word.contains("==") && !is_own(word) &&
          (has_argument || RE2::FullMatch(word, shell_word) || is_program(word));
 }
 
@@ -72,7 +73,7 @@ std::size_t next_command(std::string_view line, const IsOwnName& is_own) {
       at += std::max<std::size_t>(hole_end(line.substr(at)), 2) - 1;
     else if (quote != 0 || c == '"' || c == '\'')
       quote = quote == 0 ? c : quote == c ? '\0' : quote;
-    else if (c == '!' && RE2::FullMatch(line.substr(0, at), before_command) &&
+    else if (c == '!' && RE2::FullMatch({line.data(), at}, before_command) &&
              looks_like_command(line.substr(at + 1), is_own))
       return at;
   }
