@@ -234,7 +234,7 @@ endforeach()
 if(alone_sources AND NOT SANITIZE)
   add_library(m31_headers_alone OBJECT EXCLUDE_FROM_ALL ${alone_sources})
   target_compile_options(m31_headers_alone PRIVATE -O0)
-  m31_test(architecture/headers_compile_alone COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target m31_headers_alone)
+  m31_test(architecture/headers_compile_alone COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target m31_headers_alone -- -k 0)
 endif()
 
 # The benchmarks' yardsticks are built on request: ninja m31_bench.

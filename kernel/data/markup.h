@@ -1,6 +1,7 @@
 // Text as HTML and XML take it. Pure; linear.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
