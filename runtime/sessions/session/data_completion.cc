@@ -243,7 +243,7 @@ std::optional<assist::Suggestions> DataCompletion::complete_in_database(std::str
                                                                         std::size_t string_begin) {
   static const RE2 call(R"(\bdb\.(\w+)\((?:[^,()]+,\s*)??(\w+|"[^"]*"),\s*(?:name: *)?"$)");
   std::string function, address;
-  if (!RE2::PartialMatch({before.data(), string_begin}, call, &function, &address) || !may_use("db"))
+  if (!RE2::PartialMatch(std::string(before.substr(0, string_begin)), call, &function, &address) || !may_use("db"))
     return std::nullopt;
   const bool is_sql = function == "query" || function == "run";
   std::size_t begin = is_sql ? before.size() : string_begin;

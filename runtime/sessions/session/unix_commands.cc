@@ -73,7 +73,7 @@ std::size_t next_command(std::string_view line, const IsOwnName& is_own) {
       at += std::max<std::size_t>(hole_end(line.substr(at)), 2) - 1;
     else if (quote != 0 || c == '"' || c == '\'')
       quote = quote == 0 ? c : quote == c ? '\0' : quote;
-    else if (c == '!' && RE2::FullMatch({line.data(), at}, before_command) &&
+    else if (c == '!' && RE2::FullMatch(std::string(line.substr(0, at)), before_command) &&
              looks_like_command(line.substr(at + 1), is_own))
       return at;
   }
